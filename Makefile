@@ -1,4 +1,5 @@
-# `make help` lists the commands for every day, `make help-all` the rest. They install missing system packages first (scripts/install-deps).
+# `make help` lists the everyday commands, and `make help-all` lists all commands. They first install missing system packages
+# (scripts/install-deps).
 
 .DEFAULT_GOAL := help
 
@@ -9,82 +10,87 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
-.PHONY: help help-all demo test verify fix build release deps \
+.PHONY: help help-all demo test verify fix build docs release deps \
 	simulate chaos fleet power conform api-test page monitoring mutants \
 	bench bench-schedule bench-system bench-archive \
 	release-build image deb compose-test package-test
 
-## Every day
+## Everyday commands
 demo: build ## Run a kitchen on this machine: DEMO="--orders 5 --kill-leader-every 5 --exit"
 	$(CARGO) run --quiet -- demo $(DEMO)
 
 test: deps ## Run all tests
 	BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1 $(CARGO) test --workspace
 
-verify: deps ## Check format, lints and the deliberate defects; change nothing
+verify: deps ## Check formatting, lints, prose and the list of deliberate defects
 	$(CARGO) fmt --check
 	$(CARGO) clippy --workspace --all-targets -- --deny warnings
 	scripts/mutants --check
+	scripts/prose
 
-fix: ## Correct format and lints where possible
+fix: ## Fix formatting and lints where possible
 	$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	$(CARGO) fmt
 
 build: deps ## Build the program
 	$(CARGO) build
 
-release: release-build ## Build tarball, Debian package, image, SBOM and checksums
+docs: ## Build the documentation site in target/book
+	@scripts/install-deps docs
+	mdbook build docs
+
+release: release-build ## Build the tarball, Debian package, image, SBOM and checksums
 	scripts/release $(ARTIFACTS)
 
-help: ## List these commands; `make help-all` lists the long tests, benchmarks and packages, too
+help: ## List these commands; `make help-all` also lists long tests, benchmarks and packages
 	@awk -F ':.*## ' '/^## Long tests/ { exit } '$(FORMAT_HELP) $(firstword $(MAKEFILE_LIST))
 
 help-all:
 	@awk -F ':.*## ' $(FORMAT_HELP) $(firstword $(MAKEFILE_LIST))
 
 ## Long tests
-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for one of them
-	SEEDS=$(SEEDS) $(CARGO) test --quiet --package brigade-simulation -- --nocapture whatever
+simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
+	SEEDS=$(SEEDS) $(CARGO) test --quiet --package brigade-simulation -- --nocapture every_order_ends
 
-chaos: deps ## Break a kitchen at random: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
+chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
 		$(CARGO) test --test chaos random -- --ignored --nocapture
 
-fleet: deps ## Run three kitchens behind a backend and kill any of them: ORDERS=500 SEED=7 POLLED=true
+fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(CARGO) test --test fleet -- --ignored --nocapture
 
-power: deps ## Cut the power of kitchens under load: ROUNDS=100 SEED=7
+power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
 	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(CARGO) test --test power -- --nocapture every_acknowledged_order
 
-conform: deps ## Check the conformance kit with 90 devices that break one rule each
+conform: deps ## Test the conformance kit with 87 devices that each break one rule
 	BRIGADE_NEEDS_MOSQUITTO=1 $(CARGO) test --package brigade-conform -- --include-ignored --nocapture
 
-api-test: build ## Send generated requests to the APIs of kitchen and backend: SECONDS=120 SEED=7
+api-test: build ## Send generated requests to the kitchen's and the backend's API: SECONDS=120 SEED=7
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) scripts/api-test
 
-page: build ## Test the pages in Chromium; screenshots in target/page
+page: build ## Test the web pages in Chromium, and save screenshots in target/page
 	@scripts/install-deps page
-	python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
+	/usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
 
-monitoring: deps ## Check metrics, alerts and dashboard with promtool
+monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 	scripts/with-promtool $(CARGO) test --test monitoring
 
 mutants: deps ## Apply each deliberate defect and run the test that must catch it: DEFECTS="lease-ignored no-fence-check"
 	scripts/mutants $(DEFECTS)
 
 ## Benchmarks
-bench: deps ## Measure commands applied per second, and the schedule
+bench: deps ## Measure commands applied per second, and the quality and speed of scheduling
 	$(CARGO) bench
 
-bench-schedule: deps ## Compare the schedule with its lower bound: ONLY=pass
+bench-schedule: deps ## Compare schedules with their lower bounds; ONLY=pass measures only the speed
 	$(CARGO) bench --bench schedule -- $(ONLY)
 
-bench-system: deps ## Measure orders and failovers, beside etcd, NATS and RabbitMQ: TRIALS=50
+bench-system: deps ## Measure orders and failovers, compared with etcd, NATS and RabbitMQ: TRIALS=50
 	$(CARGO) build --release --locked --package brigade --package brigade-bench
 	$(TARGET)/release/brigade-bench --trials $(or $(TRIALS),10) --svg $(TARGET)/plots
 
-bench-archive: deps ## Measure restart and replacement with 1,000,000 archived orders; needs 15 GB below FIGURES_DIR
-	$(CARGO) test --package brigade-replica --lib a_million_archived_orders -- --ignored --nocapture
+bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
+	$(CARGO) test --package brigade-replica --lib million_archived_orders -- --ignored --nocapture
 
 ## Packages
 release-build: deps ## Build the optimized programs
@@ -99,7 +105,7 @@ deb: release-build ## Build the Debian package
 compose-test: release-build ## Run docker-compose.yml and kill its containers; needs root
 	python3 tests/compose/run.py $(TARGET)/release/brigade $(TARGET)/compose $(PROFILES)
 
-package-test: deb ## Install, run and remove the Debian package in a Debian of its own; needs root
+package-test: deb ## Install, run and remove the Debian package in a separate Debian system; needs root
 	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
 
 deps:

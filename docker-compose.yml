@@ -1,20 +1,19 @@
-# A kitchen on one machine: three controllers with a mosquitto each, and the main backend with PostgreSQL.
+# A kitchen on one machine: three controllers, each with a mosquitto broker, and the main backend with PostgreSQL.
 #
-#   docker compose up                               comes up closed; the service `site` makes certificates and tokens once, and says where they are
-#   docker compose --profile line up                with a line of simulated devices
-#   docker compose --profile monitoring up          with Prometheus (127.0.0.1:9090) and Grafana (127.0.0.1:3000)
-#   MOSQUITTOS=0 docker compose --profile embedded up   with brokers of the same image in the place of the mosquittos
+#   docker compose up                                   # the log of the service `site` shows how to get the tokens
+#   docker compose --profile line up                    # with a line of simulated devices
+#   docker compose --profile monitoring up              # with Prometheus (127.0.0.1:9090) and Grafana (127.0.0.1:3000)
+#   MOSQUITTOS=0 docker compose --profile embedded up   # with Brigade's own brokers instead of mosquitto
 #
-# Variables, in the environment or in .env: KITCHEN (its name), KITCHEN_BIND (where ports are opened; 127.0.0.1), KITCHEN_NAMES (more names
-# for the certificates), KITCHEN_SPEED (demos and tests), MOSQUITTOS (0: none), BRIGADE_IMAGE. cluster/README.md explains them, and what is not here.
-# It is valid for Compose 1.29 and 2. `make compose-test` runs it, and breaks it.
+# cluster/README.md explains the setup and its variables: KITCHEN, KITCHEN_BIND, KITCHEN_NAMES, KITCHEN_SPEED, MOSQUITTOS, BRIGADE_IMAGE and others.
+# The file works with Compose 1.29 and 2. `make compose-test` tests it, including failures of its services.
 
 x-hardened: &hardened
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # Docker can't tell exit codes apart: a configuration that is wrong (2) or storage that can't be trusted (70) is tried again, ever more
-  # seldom, up to once a minute. A start that is refused changes nothing; `docker compose ps` and the log show it.
+  # Docker can't distinguish exit codes. So it also restarts a service with an invalid configuration (2) or damaged storage (70), at increasing
+  # intervals of up to a minute. These failed starts change nothing. `docker compose ps` and the log show them.
   restart: unless-stopped
   pids_limit: 512
   logging: { driver: json-file, options: { max-size: 10m, max-file: "5" } }
@@ -26,8 +25,9 @@ x-brigade: &brigade
   user: "7300:7300"
   tmpfs: ["/tmp:size=64m"]
 
-# One-shot: makes what others read, for users of other images as well. The one kind of service that starts as root, with three capabilities.
-x-handing-out: &handing-out
+# Services that write files for other services and then exit. Only these start as root, with three capabilities, because the other services run as
+# different users.
+x-provisioner: &provisioner
   <<: *brigade
   user: "0:0"
   cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
@@ -40,11 +40,11 @@ x-controller: &controller
   command: [controller, --config, /run/brigade/kitchen.toml]
   depends_on: { site: { condition: service_completed_successfully } }
   networks: [kitchen, backend]
-  # A stop hands leadership over first.
+  # Before a controller stops, it hands leadership over to another one.
   stop_grace_period: 30s
   mem_limit: 1g
   cpus: 2.0
-  # Eight times the usual: one in charge that gets no processor for a sixth of a second looks dead to the others.
+  # Eight times the default: if a leader gets no CPU time for 150 ms, the other replicas consider it dead.
   cpu_shares: 8192
   healthcheck:
     test: [CMD, brigade, health, "https://localhost:7400", --ca, /run/brigade/certs/ca.pem]
@@ -65,25 +65,25 @@ x-mosquitto: &mosquitto
   command: [mosquitto, -c, /run/brigade/brigade.conf]
   depends_on: { site: { condition: service_completed_successfully } }
   networks: [kitchen]
-  # 0 with the profile `embedded`: two brokers of one name would split the kitchen, were it not for their common port, which the second can't open.
+  # With the profile `embedded`, set MOSQUITTOS=0. Otherwise, both kinds of broker use the same ports, and the start fails.
   scale: ${MOSQUITTOS:-1}
   tmpfs: ["/tmp:size=16m"]
   mem_limit: 256m
   cpus: 1.0
   healthcheck:
-    # Nobody is let in without a key: being told so (5) shows that it speaks TLS and MQTT.
+    # The check has no password. If the broker rejects it for that reason (exit code 5), TLS and MQTT are working.
     test: [CMD-SHELL, "mosquitto_sub -h localhost -p 8883 --cafile /run/brigade/certs/ca.pem -i health -t health -C 1 -W 3 2>/dev/null; [ $$? = 5 ]"]
     interval: 15s
     timeout: 5s
     retries: 3
     start_period: 10s
 
-# In the place of a mosquitto: the same user, files, ports and, for everybody else, the same name. It needs nothing else of `site`.
+# A replacement for a mosquitto broker, with the same user, files, port and network name.
 x-embedded: &embedded
   <<: *brigade
   profiles: [embedded]
   user: "1883:1883"
-  # The image's own folder is its own user's.
+  # This user can't enter the image's default directory.
   working_dir: /
   command: [broker, --listen, "0.0.0.0:8883", --password-file, /run/brigade/brigade.passwd, --acl-file, /run/brigade/brigade.acl, --tls-dir, /run/brigade/certs]
   depends_on: { site: { condition: service_completed_successfully } }
@@ -98,7 +98,7 @@ x-embedded: &embedded
 
 services:
   site:
-    <<: *handing-out
+    <<: *provisioner
     entrypoint: [/bin/sh]
     command: [/etc/brigade/first-start]
     network_mode: none
@@ -187,7 +187,7 @@ services:
     shm_size: 128m
     mem_limit: 1g
     cpus: 2.0
-    # SIGINT: it ends connections, writes what it has, and stops.
+    # On SIGINT, PostgreSQL closes all connections, writes its data and stops.
     stop_signal: SIGINT
     stop_grace_period: 60s
     healthcheck:
@@ -197,7 +197,7 @@ services:
       retries: 5
       start_period: 60s
 
-  # Tells the backend of the kitchen and its token, each time: the same again changes nothing.
+  # Registers the kitchen and its token with the backend on every start. Registering them again changes nothing.
   registration:
     <<: *brigade
     command: [backend, register, "${KITCHEN:-main-street}", --config, /run/brigade/backend.toml, --token-file, /run/brigade/kitchen-token]
@@ -235,9 +235,9 @@ services:
     mem_limit: 256m
     cpus: 1.0
 
-  # A viewer's token for Prometheus, once the kitchen has somebody in charge.
+  # Creates a viewer token for Prometheus once the kitchen has a leader.
   viewer-token:
-    <<: *handing-out
+    <<: *provisioner
     profiles: [monitoring]
     entrypoint: [/bin/sh]
     command: [/etc/brigade/viewer-token]
@@ -285,16 +285,16 @@ services:
     cpus: 1.0
 
 networks:
-  # Controllers, brokers and devices among themselves.
+  # Controllers, brokers and devices.
   kitchen:
   # Controllers and the main backend.
   backend:
-  # The backend and its database: no way out.
+  # The backend and its database, without access to other networks.
   database: { internal: true }
   monitoring:
 
 volumes:
-  # Authorities, tokens and devices' keys: the service `site` alone has it. Keep a copy elsewhere.
+  # CA keys, tokens and device keys. Only the service `site` mounts this volume. Back it up.
   site:
   controller1:
   controller2:
@@ -303,7 +303,7 @@ volumes:
   line:
   prometheus:
   grafana:
-  # What each service gets of `site`, and nothing else.
+  # The files that `site` creates for each service.
   controller1-run:
   controller2-run:
   controller3-run:

@@ -1,7 +1,7 @@
-//! How many commands a second one core applies, with a thousand open pizzas and replanning in every entry.
+//! Measures how many commands per second one core can apply, with 1,000 open pizzas and a new schedule after every entry.
 //!
-//! `cargo bench --bench core`. Devices answer at once what a real one answers after a while, so that the mix of entries is a
-//! kitchen's: reports, orders, deadlines. Nothing here touches a disk or a network; rows are encoded, as apply always does.
+//! Run `cargo bench --bench core`. The simulated devices go through the same states as real ones, only faster, so the mix of reports,
+//! orders and deadlines is realistic. Rows are encoded, as always in `apply`, but not written to disk.
 
 mod line;
 
@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use line::Bench;
 
-/// So many pizzas are open all the time.
+/// Number of pizzas that are open at any time.
 const OPEN: u32 = 1_000;
 
 fn main() {
     for (name, before, ovens, after, cameras) in [
-        ("default line (2 B, 4 ovens, 2 A, 3 cameras)", 2, 4, 2, 3),
-        ("50 devices (12 B, 20 ovens, 12 A, 6 cameras)", 12, 20, 12, 6),
+        ("default line (2 robots before and 2 after the ovens, 4 ovens, 3 cameras)", 2, 4, 2, 3),
+        ("50 devices (12 robots before and 12 after the ovens, 20 ovens, 6 cameras)", 12, 20, 12, 6),
     ] {
         let mut bench = Bench::new([before, ovens, after, cameras], OPEN);
         bench.run(5_000);
@@ -23,7 +23,7 @@ fn main() {
         bench.run(60_000);
         let per_second = bench.applied as f64 / bench.spent.as_secs_f64();
         println!(
-            "{name}: {per_second:.0} commands/s, {:.1} us each, {} bytes of rows each, {} pizzas packed",
+            "{name}: {per_second:.0} commands/s, {:.1} us and {} bytes of rows per command, {} pizzas packed",
             bench.spent.as_secs_f64() * 1e6 / bench.applied as f64,
             bench.bytes / bench.applied,
             bench.kitchen.meta().packed

@@ -1,15 +1,16 @@
-# The image that everything of Brigade runs from: controllers, backend, simulated line, and the one-shot commands of docker-compose.yml.
+# The image for all Brigade services in docker-compose.yml.
 #
-#   docker build -f cluster/Dockerfile -t brigade .               builds the program from source: 20 to 30 minutes, most of it RocksDB's C++
-#   make image                                                    packs the program that `make release-build` built on this machine
+#   docker build -f cluster/Dockerfile -t brigade .    # builds the program from source; takes 20 to 30 minutes, mostly for RocksDB
+#   make image                                         # builds the program on this machine, and copies it into the image
 #
-# Both end in the same `base` and one copied file. What `make compose-test` tries is the second.
+# Both images consist of the stage `base` and the program. `make compose-test` tests only the second one.
 
 FROM debian:bookworm-slim AS debian
-# What no container of ours has a use for goes: the package manager, perl, logins, file systems' tools. What dpkg lists afterwards is what is there, for
-# scanners. What the program links stays: libc, libm, libgcc, libstdc++. Nothing is installed: no network, no package lists.
-# The user has the same number everywhere, so that volumes keep their owner. No time of the build is kept: the same base and program give the
-# same layers. (So no useradd, which writes today's date, and the program lies at the root: a folder would get the time at which it was put there.)
+# Remove packages that Brigade's containers don't need: the package manager, Perl, login and file system tools. Keep the libraries that the program
+# is linked against: libc, libm, libgcc and libstdc++. dpkg's package list remains correct, so that vulnerability scanners can use it. This step needs
+# no network. The user ID is fixed, so that volumes keep their owner.
+# The same base image and program must produce the same layers, so no layer may contain the build time. That is why this step does not use useradd,
+# which writes the date, and why the program is copied to the root directory: a new directory would get the current time.
 RUN dpkg --force-all --purge apt libapt-pkg6.0 gpgv libgnutls30 libp11-kit0 libhogweed6 libnettle8 libgmp10 libidn2-0 libunistring2 \
         e2fsprogs libext2fs2 logsave adduser passwd login mount util-linux util-linux-extra tzdata perl-base debconf >/dev/null 2>&1 \
  && rm -rf /var/log/* /var/cache/* /var/lib/apt /var/lib/dpkg/*-old /etc/apt /etc/passwd- /etc/group- /etc/shadow- /etc/gshadow- \
@@ -28,7 +29,7 @@ STOPSIGNAL SIGTERM
 ENTRYPOINT ["brigade"]
 CMD ["--help"]
 
-# The program beside this file's context, built before: `--target prebuilt`.
+# `--target prebuilt` copies an existing program from the build context.
 FROM base AS prebuilt
 COPY brigade /brigade
 
@@ -38,7 +39,7 @@ RUN apt-get update \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /build
 COPY . .
-# No path of this stage in the program, so that the same source gives the same bytes elsewhere.
+# Remove this stage's paths from the program, so that the same source produces the same program everywhere.
 RUN RUSTFLAGS="--remap-path-prefix=/build=. --remap-path-prefix=/usr/local/cargo=cargo" cargo build --release --locked --bin brigade \
  && strip target/release/brigade \
  && touch -d @0 target/release/brigade

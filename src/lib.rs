@@ -1,12 +1,12 @@
-//! Brigade: the execution system for kitchens of pizza-cooking robots that does not stop.
+//! Brigade: a fault-tolerant control system for kitchens of pizza-cooking robots.
 //!
 //! Start here:
 //! - the states of a pizza: `crates/kitchen/src/orders/pizza.rs`, `advance`
 //! - the place where a decision becomes an MQTT message: `crates/controller/src/leader/dispatch.rs`, `due`
 //! - the failover path: `crates/controller/src/leader/tenure.rs`, `take_charge` → `serve` → `hand_over`
 //!
-//! The program is made of the libraries in `crates/`. They have their short names here, so that tests and benchmarks need one name for each.
-//! docs/ARCHITECTURE.md shows how they depend on each other.
+//! The program consists of the libraries in `crates/`, re-exported here under short names for tests and benchmarks.
+//! docs/develop/architecture.md shows how they depend on each other.
 
 pub mod cli;
 pub mod simulate;
@@ -20,13 +20,13 @@ pub use brigade_protocol as protocol;
 pub use brigade_replica as raft;
 pub use brigade_web::{self as web, telemetry};
 
-/// The client and the embedded broker.
+/// MQTT client and embedded broker.
 pub mod mqtt {
     pub use brigade_broker::{self as broker, password, testing};
     pub use brigade_mqtt::*;
 }
 
-/// The library for devices, and simulated ones.
+/// The device library and the simulated devices.
 pub mod device {
     pub use brigade_device::*;
     pub use brigade_device_sim::{human, line, sim};

@@ -1,4 +1,4 @@
-//! The program `brigade`: see `brigade --help`, and src/cli/.
+//! The `brigade` program. See `brigade --help` and src/cli/.
 
 use std::process::ExitCode;
 

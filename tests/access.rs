@@ -1,4 +1,5 @@
-//! A closed kitchen as a process: its first token, `brigade ctl` at its door, restarts, and no secret where none belongs.
+//! Tests a real controller process that requires tokens: the first token, `brigade ctl` with and without tokens, and restarts. Also checks
+//! that no token leaks into logs or data.
 
 #[path = "support/process.rs"]
 mod process;
@@ -10,15 +11,15 @@ use std::path::Path;
 use process::{Ended, Kitchen, Node, brigade, run};
 use serde_json::Value;
 
-/// A kitchen that asks for tokens, whose process logs all that it can.
-fn closed() -> Kitchen {
+/// Starts a kitchen that requires tokens and logs at trace level.
+fn start_closed_kitchen() -> Kitchen {
     Kitchen::open_with(|node| {
         node.access = "mode = \"tokens\"".to_owned();
         node.more.push_str("[log]\nfilter = \"trace\"\n");
     })
 }
 
-/// `brigade ctl` with a token in its environment, or none.
+/// Runs `brigade ctl` with a token in its environment, or without one.
 fn ctl(kitchen: &Kitchen, token: Option<&str>, words: &[&str]) -> Ended {
     let api = kitchen.api();
     let args: Vec<&str> = ["ctl", "--api", &api].into_iter().chain(words.iter().copied()).collect();
@@ -29,27 +30,29 @@ fn ctl(kitchen: &Kitchen, token: Option<&str>, words: &[&str]) -> Ended {
     run(command)
 }
 
-/// Adds a token at the command line.
+/// Adds a token with `brigade ctl`, and returns it.
 fn add(kitchen: &Kitchen, name: &str, role: &str) -> String {
     let words = ["tokens", "add", "--name", name, "--role", role, "--id", name, "--json"];
     let added = ctl(kitchen, kitchen.token.as_deref(), &words);
     assert_eq!(added.code(), 0, "{}", added.stderr);
-    let added: Value = serde_json::from_str(&added.stdout).expect("it is JSON");
-    added["token"].as_str().expect("it is shown once").to_owned()
+    let added: Value = serde_json::from_str(&added.stdout).expect("the output is JSON");
+    added["token"].as_str().expect("the response contains the token").to_owned()
 }
 
 #[test]
-fn the_first_token_is_in_a_file_of_its_users_alone_and_lets_in() {
-    let mut kitchen = closed();
+fn first_token_file_is_private_and_valid() {
+    let mut kitchen = start_closed_kitchen();
     let path = kitchen.node.data_dir.join("admin-token");
-    let token = fs::read_to_string(&path).expect("it is there");
-    assert_eq!(fs::metadata(&path).expect("it is there").permissions().mode() & 0o777, 0o600);
-    let shown = format!("first admin is in {}", path.display());
-    process::wait_for("the log says where it is", || kitchen.log_text().contains(&shown).then_some(()));
-    let kept_out = ctl(&kitchen, None, &["status"]);
-    assert_eq!(kept_out.code(), 1);
+    let token = fs::read_to_string(&path).expect("the file exists");
+    assert_eq!(fs::metadata(&path).expect("the file exists").permissions().mode() & 0o777, 0o600);
+    let shown = format!("first admin token is in {}", path.display());
+    process::wait_for("the log to contain the path of the token file", || {
+        kitchen.log_text().contains(&shown).then_some(())
+    });
+    let denied = ctl(&kitchen, None, &["status"]);
+    assert_eq!(denied.code(), 1);
     for word in ["BRIGADE_TOKEN", "--token-file", "admin-token"] {
-        assert!(kept_out.stderr.contains(word), "{}", kept_out.stderr);
+        assert!(denied.stderr.contains(word), "{}", denied.stderr);
     }
     let file = path.to_string_lossy().into_owned();
     assert_eq!(ctl(&kitchen, None, &["status", "--token-file", &file]).code(), 0);
@@ -62,52 +65,53 @@ fn the_first_token_is_in_a_file_of_its_users_alone_and_lets_in() {
 }
 
 #[test]
-fn tokens_are_added_listed_used_and_revoked_at_the_command_line() {
-    let kitchen = closed();
+fn tokens_can_be_added_listed_used_and_revoked() {
+    let kitchen = start_closed_kitchen();
     let admin = kitchen.token.clone();
     let words = ["tokens", "add", "--name", "ann", "--role", "operator", "--expires-in", "90d", "--id", "ann"];
     let added = ctl(&kitchen, admin.as_deref(), &words);
-    let token = added.stdout.lines().find_map(|line| line.strip_prefix("token  ")).expect("it is printed").to_owned();
-    assert!(added.stdout.contains("this once"), "{}", added.stdout);
+    let token =
+        added.stdout.lines().find_map(|line| line.strip_prefix("token  ")).expect("the token is printed").to_owned();
+    assert!(added.stdout.contains("can't be shown again"), "{}", added.stdout);
     let again = ctl(&kitchen, admin.as_deref(), &words);
-    assert!(again.code() == 0 && !again.stdout.contains(&token) && again.stdout.contains("before"), "{}", again.stdout);
+    assert!(again.code() == 0 && !again.stdout.contains(&token) && again.stdout.contains("already existed"), "{}", again.stdout);
     assert_eq!(ctl(&kitchen, Some(&token), &["orders", "place", "--recipe", "margherita", "--id", "t7"]).code(), 0);
     let forbidden = ctl(&kitchen, Some(&token), &["tokens", "list"]);
     assert!(forbidden.code() == 1 && forbidden.stderr.contains("operator"), "{}", forbidden.stderr);
     let listed = ctl(&kitchen, admin.as_deref(), &["tokens", "list"]).stdout;
     assert!(listed.contains("ann") && listed.contains("operator") && !listed.contains(&token), "{listed}");
-    // The record says who: the token's name, then what the command claims to be.
+    // The actor in the event log is the token's name, followed by the name that the client claims.
     let cancelled = ctl(&kitchen, Some(&token), &["orders", "cancel", "t7"]);
     assert!(cancelled.stdout.contains("cancelled by ann: ctl"), "{}", cancelled.stdout);
     let events = ctl(&kitchen, Some(&token), &["events"]).stdout;
     assert!(events.contains("token_added") && events.contains("by admin"), "{events}");
     assert_eq!(ctl(&kitchen, admin.as_deref(), &["tokens", "revoke", "ann"]).code(), 0);
     assert_eq!(ctl(&kitchen, Some(&token), &["status"]).code(), 1);
-    let last = kitchen.get("/v1/tokens").body["items"][0]["id"].as_str().expect("the first").to_owned();
+    let last = kitchen.get("/v1/tokens").body["items"][0]["id"].as_str().expect("there is a token").to_owned();
     let refused = ctl(&kitchen, admin.as_deref(), &["tokens", "revoke", &last]);
     assert!(refused.code() == 1 && refused.stderr.contains("add another one first"), "{}", refused.stderr);
 }
 
 #[test]
-fn tokens_survive_a_crash_and_the_first_is_not_drawn_again() {
-    let mut kitchen = closed();
+fn tokens_survive_crash_and_first_token_is_not_recreated() {
+    let mut kitchen = start_closed_kitchen();
     let token = add(&kitchen, "ann", "viewer");
     let path = kitchen.node.data_dir.join("admin-token");
-    let before = fs::read_to_string(&path).expect("it is there");
+    let before = fs::read_to_string(&path).expect("the file exists");
     kitchen.restart();
-    assert_eq!(kitchen.get("/v1/kitchen").status, 200, "the admin's");
+    assert_eq!(kitchen.get("/v1/kitchen").status, 200, "the admin token is still valid");
     assert_eq!(ctl(&kitchen, Some(&token), &["status"]).code(), 0);
-    assert_eq!(fs::read_to_string(&path).expect("it is there"), before);
+    assert_eq!(fs::read_to_string(&path).expect("the file exists"), before);
     assert_eq!(kitchen.get("/v1/tokens").body["items"].as_array().map(Vec::len), Some(2));
 }
 
 #[test]
-fn a_crash_between_the_file_and_its_entry_is_harmless() {
+fn token_file_without_log_entry_is_replaced() {
     let left = "brigade_left-by-a-crash-before-it-was-proposed";
     let mut kitchen = Kitchen::open_with(|node| {
         node.access = "mode = \"tokens\"".to_owned();
-        fs::create_dir(&node.data_dir).expect("a folder");
-        fs::write(node.data_dir.join("admin-token"), left).expect("the folder can be written");
+        fs::create_dir(&node.data_dir).expect("the directory can be created");
+        fs::write(node.data_dir.join("admin-token"), left).expect("the directory is writable");
     });
     assert_ne!(kitchen.token.as_deref(), Some(left));
     assert_eq!(kitchen.get("/v1/tokens").body["items"].as_array().map(Vec::len), Some(1));
@@ -115,24 +119,24 @@ fn a_crash_between_the_file_and_its_entry_is_harmless() {
     assert_eq!(kitchen.get("/v1/kitchen").problem(), "unauthenticated");
 }
 
-/// Every file below a folder whose bytes contain a text.
+/// Returns the names of all files in a directory tree that contain the given text.
 fn files_with(dir: &Path, text: &str) -> Vec<String> {
     let mut found = Vec::new();
-    for entry in fs::read_dir(dir).expect("the folder can be read") {
-        let path = entry.expect("the folder can be read").path();
+    for entry in fs::read_dir(dir).expect("the directory is readable") {
+        let path = entry.expect("the directory is readable").path();
         if path.is_dir() {
             found.extend(files_with(&path, text));
         } else if fs::read(&path).is_ok_and(|bytes| bytes.windows(text.len()).any(|part| part == text.as_bytes())) {
-            found.push(path.file_name().expect("a file").to_string_lossy().into_owned());
+            found.push(path.file_name().expect("a file has a name").to_string_lossy().into_owned());
         }
     }
     found
 }
 
 #[test]
-fn no_token_is_in_a_log_or_in_the_data() {
-    let mut kitchen = closed();
-    let admin = kitchen.token.clone().expect("it is closed");
+fn tokens_never_appear_in_log_or_data() {
+    let mut kitchen = start_closed_kitchen();
+    let admin = kitchen.token.clone().expect("a kitchen that requires tokens has a first one");
     let token = add(&kitchen, "ann", "viewer");
     let wrong = "brigade_a-token-that-was-mistyped";
     for shown in [&token, wrong] {
@@ -143,32 +147,32 @@ fn no_token_is_in_a_log_or_in_the_data() {
         kitchen.get("/v1/nothing");
     }
     kitchen.token = Some(admin.clone());
-    // Held by the log, the rows and a snapshot's worth of files.
+    // Restart the controller, so that any leaked token has also been written to the database or a snapshot.
     kitchen.restart();
     let log = kitchen.log_text();
-    assert!(log.contains("TRACE") && log.contains("which the role does not allow"), "is this test blind?");
+    assert!(log.contains("TRACE") && log.contains("does not allow it"), "the log is not detailed enough for this test");
     for (secret, files) in [(&*admin, vec!["admin-token"]), (&*token, vec![]), (wrong, vec![])] {
-        assert!(!log.contains(secret), "a token is in the log");
+        assert!(!log.contains(secret), "the log contains a token");
         assert_eq!(files_with(&kitchen.node.data_dir, secret), files);
     }
 }
 
 #[test]
-fn a_configured_admins_token_lets_in_and_none_is_drawn() {
-    let dir = tempfile::tempdir().expect("a temporary folder");
+fn no_first_token_is_created_if_admin_token_is_configured() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let path = dir.path().join("token");
     let token = "0123456789abcdef0123456789abcdef";
-    fs::write(&path, format!("{token}\n")).expect("the folder can be written");
+    fs::write(&path, format!("{token}\n")).expect("the directory is writable");
     let mut node = Node::new(dir.path().join("data"));
     node.access = format!("admin_token_file = {path:?}");
     let config = node.write("node.toml");
     let checked = run(brigade(&["controller", "--check", "--config", &config.to_string_lossy()]));
-    assert!(checked.code() == 0 && checked.stdout.contains("an admin's is configured"), "{}", checked.stdout);
+    assert!(checked.code() == 0 && checked.stdout.contains("the admin's token is configured"), "{}", checked.stdout);
     assert!(!checked.stdout.contains(token));
     let command = brigade(&["controller", "--config", &config.to_string_lossy()]);
     let _process = process::Process::start(command, &dir.path().join("log"));
     let api = format!("http://{}", node.api);
-    process::wait_for("the API lets the admin in", || {
+    process::wait_for("the API to accept the configured token", || {
         let mut command = brigade(&["ctl", "--api", &api, "status"]);
         (run({
             command.env("BRIGADE_TOKEN", token);
@@ -182,16 +186,16 @@ fn a_configured_admins_token_lets_in_and_none_is_drawn() {
 }
 
 #[test]
-fn open_access_is_refused_off_loopback() {
-    let dir = tempfile::tempdir().expect("a temporary folder");
+fn open_access_is_refused_on_non_loopback_address() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let mut node = Node::new(dir.path().join("data"));
     for access in ["mode = \"open\"", "mode = \"tokens\""] {
         node.access = access.to_owned();
         node.more = String::new();
-        let port = node.api.rsplit_once(':').expect("it has a port").1;
+        let port = node.api.rsplit_once(':').expect("the address has a port").1;
         let text = format!("listen_api = \"0.0.0.0:{port}\"\n{}", node.text());
         let path = dir.path().join("node.toml");
-        fs::write(&path, text).expect("the folder can be written");
+        fs::write(&path, text).expect("the directory is writable");
         let ended = run(brigade(&["controller", "--check", "--config", &path.to_string_lossy()]));
         let is_open = access.contains("open");
         assert_eq!(ended.code(), if is_open { 2 } else { 0 }, "{}", ended.stderr);

@@ -1,11 +1,13 @@
-//! The command line: every `--help` as a golden file, and `brigade ctl` as a process against a running controller.
+//! Tests the command line: compares the help text of every command with a golden file, and runs `brigade ctl` against a running controller.
 //!
-//! `UPDATE_GOLDEN=1 cargo test --test cli` writes the files anew.
+//! `UPDATE_GOLDEN=1 cargo test --test cli` updates the golden files.
 
+#[path = "support/pages.rs"]
+mod pages;
 #[path = "support/process.rs"]
 mod process;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_for};
 use serde_json::Value;
@@ -95,7 +97,7 @@ fn golden(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden/cli").join(format!("{name}.txt"))
 }
 
-/// What the command's `--help` prints, on whichever stream.
+/// Returns everything that the command prints with `--help`, on standard output and standard error.
 fn help(command: &str) -> String {
     let words: Vec<&str> = command.split_whitespace().chain(["--help"]).collect();
     let words = if command.ends_with("help") || command == "nonsense" { &words[..words.len() - 1] } else { &words[..] };
@@ -105,20 +107,23 @@ fn help(command: &str) -> String {
 }
 
 #[test]
-fn every_help_is_as_on_file() {
+fn every_help_text_matches_golden_file() {
     let is_update = std::env::var_os("UPDATE_GOLDEN").is_some();
     for command in COMMANDS {
         let (path, text) = (golden(command), help(command));
         if is_update {
-            std::fs::write(&path, &text).expect("tests/golden/cli can be written");
+            std::fs::write(&path, &text).expect("tests/golden/cli is writable");
         }
         let on_file = std::fs::read_to_string(&path).unwrap_or_default();
-        assert_eq!(on_file, text, "brigade {command} --help changed: look at it, then bless it with UPDATE_GOLDEN=1");
+        assert_eq!(
+            on_file, text,
+            "`brigade {command} --help` has changed. If this is intended, update the golden file with UPDATE_GOLDEN=1"
+        );
     }
 }
 
-/// The words behind `brigade ctl` or `ctl` that name a verb and its parts, as far as they are words.
-fn verbs_in(text: &str) -> Vec<String> {
+/// Returns the `ctl` subcommands in a page's examples, with at most two words each.
+fn ctl_commands_in(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     for quoted in text.split('`').skip(1).step_by(2).chain(text.lines().filter(|line| line.starts_with("    brigade")))
     {
@@ -133,25 +138,22 @@ fn verbs_in(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn what_the_books_tell_to_type_is_there() {
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
-    for entry in std::fs::read_dir(docs).expect("docs/ is there") {
-        let path = entry.expect("docs/ can be read").path();
-        let Ok(text) = std::fs::read_to_string(&path) else { continue };
-        for verb in verbs_in(&text) {
+fn documented_ctl_commands_exist() {
+    for (page, text) in pages::pages() {
+        for verb in ctl_commands_in(&text) {
             let first = verb.split(' ').next().unwrap_or_default();
             let is_leaf = |name: &str| {
                 COMMANDS.contains(&format!("ctl {name}").as_str())
                     && !COMMANDS.iter().any(|c| c.starts_with(&format!("ctl {name} ")))
             };
             let is_there = verb.is_empty() || is_leaf(first) || COMMANDS.contains(&format!("ctl {verb}").as_str());
-            assert!(is_there, "{} tells to type `ctl {verb}`", path.display());
+            assert!(is_there, "{} mentions `ctl {verb}`, which does not exist", page.display());
         }
     }
 }
 
 #[test]
-fn every_subcommand_is_among_the_golden_files() {
+fn every_subcommand_has_golden_file() {
     for command in COMMANDS.into_iter().filter(|c| !c.ends_with("help")) {
         let text = help(command);
         let Some((_, list)) = text.split_once("Commands:\n") else { continue };
@@ -169,7 +171,7 @@ fn ctl(api: &str, words: &[&str]) -> Ended {
 }
 
 #[test]
-fn every_view_is_a_table_and_json() {
+fn read_only_commands_print_tables_and_json() {
     let mut kitchen = Kitchen::open().with_devices();
     let api = kitchen.api();
     for id in ["a", "b"] {
@@ -181,7 +183,7 @@ fn every_view_is_a_table_and_json() {
         (&["status"], &["NORMAL", "node 1", "prep 2/2"]),
         (&["orders", "list", "--status", "all"], &["ORDER", "STATUS", "READY"]),
         (&["orders", "show", "a"], &["margherita", "PACKED", "OUTCOME", "robot"]),
-        (&["quote", "--recipe", "margherita"], &["half of such orders", "ready in", "pizzas ahead"]),
+        (&["quote", "--recipe", "margherita"], &["median", "ready in", "pizzas ahead"]),
         (&["explain"], &["REASON", "oven4", "robot"]),
         (&["explain", "oven1"], &["oven1", "nothing-waits"]),
         (&["devices", "list"], &["DEVICE", "oven4", "IDLE"]),
@@ -205,7 +207,7 @@ fn every_view_is_a_table_and_json() {
 }
 
 #[test]
-fn exit_codes_tell_refused_wrong_usage_and_nobody_there_apart() {
+fn exit_code_distinguishes_refusal_usage_error_and_unreachable_api() {
     let kitchen = Kitchen::open();
     let refused = ctl(&kitchen.api(), &["orders", "show", "none"]);
     assert_eq!(refused.code(), 1);
@@ -218,11 +220,11 @@ fn exit_codes_tell_refused_wrong_usage_and_nobody_there_apart() {
         assert!(!nobody.stderr.contains("Error"), "{}", nobody.stderr);
     }
     let both = format!("{},{}", free_address(), kitchen.api());
-    assert_eq!(ctl(&both, &["status"]).code(), 0, "the next replica is asked");
+    assert_eq!(ctl(&both, &["status"]).code(), 0, "ctl must try the next replica");
 }
 
 #[test]
-fn health_tells_who_is_ready_who_only_lives_and_who_is_not_there() {
+fn health_exit_code_distinguishes_ready_from_alive() {
     let kitchen = Kitchen::open();
     let health = |words: &[&str]| run(brigade(&[&["health"], words].concat()));
     let url = kitchen.api();
@@ -230,28 +232,28 @@ fn health_tells_who_is_ready_who_only_lives_and_who_is_not_there() {
     assert_eq!((well.code(), well.stdout.as_str(), well.stderr.as_str()), (0, "", ""));
     let nobody = health(&[&format!("http://{}", free_address())]);
     assert!(nobody.code() == 1 && nobody.stderr.contains("readyz"), "{}", nobody.stderr);
-    // The majority of three nodes is away for ever: this one lives, and is to get no requests.
-    let dir = tempfile::tempdir().expect("a temporary folder");
+    // Two of the three nodes never start. The third one is alive, but not ready to process requests.
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let node = Node::new(dir.path().join("data"));
     let others = [2, 3].map(|id| format!("{{ id = {id}, peer = {:?}, api = {:?} }}, ", free_address(), free_address()));
     let config = dir.path().join("node.toml");
     let text = node.text().replace("nodes = [", &format!("nodes = [{}", others.concat()));
-    std::fs::write(&config, text).expect("the folder can be written");
+    std::fs::write(&config, text).expect("the directory is writable");
     let start = brigade(&["controller", "--config", &config.to_string_lossy()]);
     let _alone = Process::start(start, &dir.path().join("log"));
     let url = format!("http://{}", node.api);
-    wait_for("it lives", || (health(&[&url, "--live"]).code() == 0).then_some(()));
+    wait_for("the node to be alive", || (health(&[&url, "--live"]).code() == 0).then_some(()));
     let not_ready = health(&[&url]);
     assert!(not_ready.code() == 1 && not_ready.stderr.contains("503"), "{}", not_ready.stderr);
 }
 
 #[test]
-fn a_kitchen_is_registered_with_a_token_that_was_drawn_before() {
-    let dir = tempfile::tempdir().expect("a temporary folder");
+fn kitchen_can_be_registered_with_existing_token() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let path = |name: &str| dir.path().join(name).to_string_lossy().into_owned();
     let database = format!("sqlite://{}", path("b.db"));
     let register = |token: &str| {
-        std::fs::write(path("token"), token).expect("the folder can be written");
+        std::fs::write(path("token"), token).expect("the directory is writable");
         run(brigade(&["backend", "register", "k1", "--database", &database, "--token-file", &path("token")]))
     };
     for _ in 0..2 {
@@ -265,7 +267,7 @@ fn a_kitchen_is_registered_with_a_token_that_was_drawn_before() {
 }
 
 #[test]
-fn the_food_safety_record_is_exported_verified_and_every_change_of_it_is_found() {
+fn food_safety_verification_detects_changed_records() {
     let mut kitchen = Kitchen::open().with_devices();
     let api = kitchen.api();
     for id in ["a", "b"] {
@@ -273,16 +275,16 @@ fn the_food_safety_record_is_exported_verified_and_every_change_of_it_is_found()
     }
     kitchen.wait_until_ready("a");
     kitchen.wait_until_ready("b");
-    let dir = tempfile::tempdir().expect("a temporary folder");
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let file = dir.path().join("all.csv").to_string_lossy().into_owned();
     let exported = ctl(&api, &["food-safety", "export", "--from", "2020-01-01", "--out", &file]);
-    assert_eq!((exported.code(), exported.stdout.as_str()), (0, format!("4 records are in {file}\n").as_str()));
-    let text = std::fs::read_to_string(&file).expect("the file is there");
+    assert_eq!((exported.code(), exported.stdout.as_str()), (0, format!("Exported 4 records to {file}\n").as_str()));
+    let text = std::fs::read_to_string(&file).expect("the file exists");
     let on_screen = ctl(&api, &["food-safety", "export"]).stdout;
-    assert_eq!(on_screen, text, "on the screen as in the file");
+    assert_eq!(on_screen, text, "standard output and the file must have the same content");
     assert!(text.lines().nth(1).is_some_and(|l| l.contains(",PACKED,") && l.contains("C; ")), "{text}");
     let file_of = |query: &str| kitchen.get(&format!("/v1/food-safety?{query}")).body;
-    assert_eq!(file_of("format=csv"), Value::from(text.as_str()), "as the API has it");
+    assert_eq!(file_of("format=csv"), Value::from(text.as_str()), "the API must return the same file");
     assert_eq!(file_of("format=csv&to=2020-01-01"), Value::from(text.lines().next().map(|l| format!("{l}\r\n"))));
     let page = file_of("limit=1&cursor=1&from=2020-01-01T00:00:00Z");
     assert_eq!(
@@ -290,17 +292,17 @@ fn the_food_safety_record_is_exported_verified_and_every_change_of_it_is_found()
         (&"2".into(), &"2".into(), &4.into())
     );
     assert_eq!(page["items"][0]["line"], text.lines().nth(2).unwrap_or_default());
-    assert_eq!(file_of("cursor=3")["next"], Value::Null, "the last page has no next one");
+    assert_eq!(file_of("cursor=3")["next"], Value::Null, "the last page must not refer to a next page");
     for query in ["from=yesterday", "to=2026-02-30", "limit=0", "limit=many", "format=xml", "colour=red"] {
         assert_eq!(kitchen.get(&format!("/v1/food-safety?{query}")).problem(), "bad-query", "{query}");
     }
     let verify = |more: &[&str]| ctl(&api, &[&["food-safety", "verify", &file], more].concat());
-    assert!(verify(&[]).stdout.starts_with("4 records, 1 to 4: the chain is whole."), "{}", verify(&[]).stderr);
-    assert!(verify(&["--live"]).stdout.contains("the same, and no more"), "{}", verify(&["--live"]).stderr);
+    assert!(verify(&[]).stdout.starts_with("4 records, 1 to 4: the chain is intact."), "{}", verify(&[]).stderr);
+    assert!(verify(&["--live"]).stdout.contains("the same records, and no more"), "{}", verify(&["--live"]).stderr);
     let nobody = ctl(&free_address(), &["food-safety", "verify", &file]);
-    assert_eq!(nobody.code(), 0, "no kitchen is needed: {}", nobody.stderr);
+    assert_eq!(nobody.code(), 0, "verification must work without a kitchen: {}", nobody.stderr);
     let lines: Vec<&str> = text.split_inclusive("\r\n").collect();
-    let put = |lines: &[&str]| std::fs::write(&file, lines.concat()).expect("the folder can be written");
+    let put = |lines: &[&str]| std::fs::write(&file, lines.concat()).expect("the directory is writable");
     put(&[&lines[..2], &lines[3..]].concat());
     assert!(verify(&[]).stderr.contains("line 3: record 3 follows record 1"), "{}", verify(&[]).stderr);
     let changed = lines[2].replacen("PACKED", "BURNT!", 1);
@@ -308,6 +310,6 @@ fn the_food_safety_record_is_exported_verified_and_every_change_of_it_is_found()
     assert_eq!(verify(&[]).code(), 1);
     assert!(verify(&[]).stderr.contains("line 3: record 2 was changed"), "{}", verify(&[]).stderr);
     put(&lines[..4]);
-    assert!(verify(&["--live"]).stdout.contains("the same, and 1 more"), "{}", verify(&["--live"]).stderr);
+    assert!(verify(&["--live"]).stdout.contains("the same records, and 1 more"), "{}", verify(&["--live"]).stderr);
     kitchen.assert_well();
 }

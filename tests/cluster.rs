@@ -1,4 +1,4 @@
-//! The example of cluster/ is true: its node files are good, and its broker lets everybody say what they may and nothing else.
+//! Tests the example files in cluster/: the node configurations are valid, and the broker limits each user to its own topics.
 
 #[path = "support/process.rs"]
 mod process;
@@ -15,19 +15,20 @@ fn file(name: &str) -> PathBuf {
 }
 
 #[test]
-fn node_files_are_valid_with_tls_and_differ_only_in_their_node_number() {
-    let text = |n: u32| std::fs::read_to_string(file(&format!("node{n}.toml"))).expect("the file is there");
-    let dir = tempfile::tempdir().expect("a temporary folder");
+fn node_configs_differ_only_in_node_number() {
+    let text = |n: u32| std::fs::read_to_string(file(&format!("node{n}.toml"))).expect("the file exists");
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let mut issue = brigade(&["certs", "issue", "--config", &file("node1.toml").to_string_lossy()]);
     issue.arg("--out").arg(dir.path());
     let issued = run(issue);
     assert_eq!(issued.code(), 0, "{}", issued.stderr);
-    std::fs::write(dir.path().join("controller-password"), "0123456789abcdef").expect("the folder can be written");
+    std::fs::write(dir.path().join("controller-password"), "0123456789abcdef").expect("the directory is writable");
     for n in 1..=3 {
         let certs = dir.path().join(format!("node-{n}"));
         let here = text(n).replace("/etc/brigade/certs", &certs.to_string_lossy());
         let path = dir.path().join(format!("node{n}.toml"));
-        std::fs::write(&path, here.replace("/etc/brigade", &dir.path().to_string_lossy())).expect("the same");
+        std::fs::write(&path, here.replace("/etc/brigade", &dir.path().to_string_lossy()))
+            .expect("the directory is writable");
         let ended = run(brigade(&["controller", "--check", "--config", &path.to_string_lossy()]));
         assert_eq!(ended.code(), 0, "{}", ended.stderr);
         assert!(!ended.stdout.contains("Note:"), "{}", ended.stdout);
@@ -38,24 +39,24 @@ fn node_files_are_valid_with_tls_and_differ_only_in_their_node_number() {
 }
 
 #[test]
-fn the_kitchen_of_the_compose_file_is_good_for_each_of_its_nodes() {
+fn compose_kitchen_file_is_valid_for_each_node() {
     for n in 1..=3 {
         let path = file("compose/kitchen.toml");
         let mut command = brigade(&["certs", "issue", "--config", &path.to_string_lossy(), "--service", "mosquitto1"]);
-        let dir = tempfile::tempdir().expect("a temporary folder");
+        let dir = tempfile::tempdir().expect("a temporary directory can be created");
         command.env("BRIGADE_NODE", n.to_string()).arg("--out").arg(dir.path());
         let ended = run(command);
         assert_eq!(ended.code(), 0, "{}", ended.stderr);
         let secret = |name: &str| dir.path().join(name);
         for name in ["admin-token", "controller-password", "kitchen-token"] {
-            std::fs::write(secret(name), "0123456789abcdef0123456789abcdef").expect("the folder can be written");
+            std::fs::write(secret(name), "0123456789abcdef0123456789abcdef").expect("the directory is writable");
         }
-        // As `first-start` hands them out, in a folder of the test.
-        let text = std::fs::read_to_string(&path).expect("the file is there");
+        // Use the directory layout that `first-start` creates, but below the test's directory.
+        let text = std::fs::read_to_string(&path).expect("the file exists");
         let certs = secret(&format!("node-{n}"));
         let text = text.replace("/run/brigade/certs", &certs.to_string_lossy());
         std::fs::write(secret("kitchen.toml"), text.replace("/run/brigade", &dir.path().to_string_lossy()))
-            .expect("the same");
+            .expect("the directory is writable");
         let config = secret("kitchen.toml");
         let mut command = brigade(&["controller", "--check", "--config", &config.to_string_lossy()]);
         command.env("BRIGADE_NODE", n.to_string());
@@ -66,8 +67,8 @@ fn the_kitchen_of_the_compose_file_is_good_for_each_of_its_nodes() {
 }
 
 #[test]
-fn what_the_compose_file_and_the_units_name_is_there() {
-    let read = |name: &str| std::fs::read_to_string(file(name)).expect("the file is there");
+fn files_mounted_by_compose_exist_and_systemd_units_are_hardened() {
+    let read = |name: &str| std::fs::read_to_string(file(name)).expect("the file exists");
     let compose = read("../docker-compose.yml");
     let mounted = compose.split_whitespace().filter_map(|word| word.trim_matches(['"', '[', ',']).strip_prefix("./"));
     let mounted: Vec<&str> = mounted.filter_map(|word| word.split(':').next()).collect();
@@ -85,15 +86,14 @@ fn what_the_compose_file_and_the_units_name_is_there() {
     }
 }
 
-/// Which broker.
 #[derive(Clone, Copy)]
-enum Make {
+enum BrokerKind {
     Mosquitto,
     Embedded,
 }
 
-/// A broker with the example's rules, at a port of its own: a mosquitto with the example's configuration as well, or ours with the same files.
-fn broker(make: Make, dir: &Path) -> (Process, String) {
+/// Starts a broker with the example's access rules on a free port. Mosquitto also uses the example's configuration.
+fn broker(kind: BrokerKind, dir: &Path) -> (Process, String) {
     let address = free_address();
     let passwords = dir.join("passwd");
     for (n, user) in ["controller", "robot1", "robot2"].iter().enumerate() {
@@ -101,79 +101,79 @@ fn broker(make: Make, dir: &Path) -> (Process, String) {
         command.args(if n == 0 { &["-c", "-b"][..] } else { &["-b"] }).arg(&passwords).args([user, "secret"]);
         assert!(
             command.stderr(Stdio::null()).status().is_ok_and(|s| s.success()),
-            "mosquitto_passwd comes with mosquitto"
+            "mosquitto_passwd is installed with mosquitto"
         );
     }
-    let command = match make {
-        Make::Mosquitto => mosquitto(dir, &address, &passwords),
-        Make::Embedded => {
+    let command = match kind {
+        BrokerKind::Mosquitto => mosquitto(dir, &address, &passwords),
+        BrokerKind::Embedded => {
             let (passwords, rules) = (passwords.to_string_lossy(), file("mosquitto.acl"));
             let rules = rules.to_string_lossy();
             brigade(&["broker", "--listen", &address, "--password-file", &passwords, "--acl-file", &rules])
         }
     };
     let process = Process::start(command, &dir.join("broker.log"));
-    wait_for("the broker", || std::net::TcpStream::connect(&address).ok());
+    wait_for("the broker to accept connections", || std::net::TcpStream::connect(&address).ok());
     (process, format!("mqtt://{address}"))
 }
 
 fn mosquitto(dir: &Path, address: &str, passwords: &Path) -> Command {
     let (host, port) = address.split_once(':').expect("an address has a port");
-    let text = std::fs::read_to_string(file("mosquitto.conf")).expect("the file is there");
-    // Its certificates are tried in `tests/enrol.rs`.
-    let common = text.find("allow_anonymous").expect("the example asks for keys");
+    let text = std::fs::read_to_string(file("mosquitto.conf")).expect("the file exists");
+    // Leave out the TLS listeners, which `tests/enrol.rs` covers.
+    let common = text.find("allow_anonymous").expect("the example requires authentication");
     let text = format!("listener {port} {host}\n{}", &text[common..]);
     let text = text.replace("/etc/mosquitto/brigade.passwd", &passwords.to_string_lossy());
     let text = text.replace("/etc/mosquitto/brigade.acl", &file("mosquitto.acl").to_string_lossy());
     let config = dir.join("mosquitto.conf");
-    // As root it would drop to a user who can't read a temporary folder.
-    std::fs::write(&config, format!("{text}user root\n")).expect("the folder can be written");
+    // If started as root, mosquitto would switch to another user, who can't read the temporary directory.
+    std::fs::write(&config, format!("{text}user root\n")).expect("the directory is writable");
     let path = std::env::var("PATH").unwrap_or_default();
     let mut command = Command::new("mosquitto");
     command.env("PATH", format!("{path}:/usr/sbin:/usr/local/sbin")).arg("-c").arg(config);
     command
 }
 
-/// A device as the broker knows it.
+/// Connects a device to the broker with its user name.
 fn device(kitchen: &Kitchen, user: &str) -> Client {
     let credentials = Some((user.to_owned(), "secret".to_owned()));
     kitchen.block_on(async {
-        Client::connect(Options { credentials, ..Options::new(&kitchen.node.broker, user) }).expect("an address")
+        Client::connect(Options { credentials, ..Options::new(&kitchen.node.broker, user) }).expect("the URL is valid")
     })
 }
 
-fn say_facts(kitchen: &Kitchen, from: &Client, device: &str) {
+fn publish_facts(kitchen: &Kitchen, from: &Client, device: &str) {
     let facts = json!({ "v": 1, "kind": "oven", "fw": "1", "proto": 1, "lanes": [0], "actions": [] }).to_string();
     let publication = Publication::new(format!("brigade/v1/main-street/{device}/facts"), facts, Qos::AtLeastOnce);
-    // MQTT 5 says that it is not allowed; what counts is what the kitchen heard.
+    // With MQTT 5, the broker reports the refusal. The test checks only which devices the kitchen knows.
     let _ = kitchen.block_on(from.publisher.publish_acknowledged(publication));
 }
 
 #[test]
-fn a_device_speaks_for_itself_alone_at_the_example_broker() {
-    a_device_speaks_for_itself_alone(Make::Mosquitto);
+fn example_broker_limits_device_to_its_own_topics() {
+    assert_device_is_limited_to_its_topics(BrokerKind::Mosquitto);
 }
 
 #[test]
-fn a_device_speaks_for_itself_alone_at_an_embedded_broker_with_the_same_files() {
-    a_device_speaks_for_itself_alone(Make::Embedded);
+fn embedded_broker_limits_device_to_its_own_topics() {
+    assert_device_is_limited_to_its_topics(BrokerKind::Embedded);
 }
 
-fn a_device_speaks_for_itself_alone(make: Make) {
-    let dir = tempfile::tempdir().expect("a temporary folder");
-    let (_broker, url) = broker(make, dir.path());
+fn assert_device_is_limited_to_its_topics(kind: BrokerKind) {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    let (_broker, url) = broker(kind, dir.path());
     let mut kitchen = Kitchen::open_with(|node| {
         (node.kitchen, node.broker, node.embedded_broker) = ("main-street".to_owned(), url, None);
         node.more = "broker_user = { name = \"controller\", password = \"secret\" }\n".to_owned();
     });
     let (robot1, robot2) = (device(&kitchen, "robot1"), device(&kitchen, "robot2"));
-    say_facts(&kitchen, &robot2, "robot1");
-    say_facts(&kitchen, &robot2, "oven9");
-    say_facts(&kitchen, &robot2, "robot2");
-    wait_for("robot2", || (!kitchen.devices().is_empty()).then_some(()));
+    publish_facts(&kitchen, &robot2, "robot1");
+    publish_facts(&kitchen, &robot2, "oven9");
+    publish_facts(&kitchen, &robot2, "robot2");
+    wait_for("robot2 to appear in the kitchen", || (!kitchen.devices().is_empty()).then_some(()));
     let ids: Vec<String> = kitchen.devices().iter().filter_map(|d| Some(d["id"].as_str()?.to_owned())).collect();
-    assert_eq!(ids, ["robot2"], "only its own word counts");
-    say_facts(&kitchen, &robot1, "robot1");
-    wait_for("robot1", || (kitchen.devices().len() == 2).then_some(()));
+    assert_eq!(ids, ["robot2"], "the broker must refuse messages sent on behalf of another device");
+    publish_facts(&kitchen, &robot1, "robot1");
+    wait_for("robot1 to appear in the kitchen", || (kitchen.devices().len() == 2).then_some(()));
     kitchen.assert_well();
 }

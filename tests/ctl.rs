@@ -1,5 +1,4 @@
-//! `brigade ctl` beyond single questions, as a process: the live view, the menu, the bundle for whoever must find out what happened. And the
-//! completions of shells.
+//! Tests `brigade ctl` as a separate process: the live view, the menu and settings, the debug bundle, and shell completions.
 
 #[path = "support/process.rs"]
 mod process;
@@ -15,14 +14,14 @@ fn ctl(api: &str, words: &[&str]) -> Ended {
 }
 
 #[test]
-fn the_live_view_is_printed_once_where_there_is_no_terminal() {
+fn top_once_prints_single_screen() {
     let mut kitchen = Kitchen::open().with_devices();
     let api = kitchen.api();
     ctl(&api, &["orders", "place", "--recipe", "margherita", "--id", "table-7"]);
     let dead = format!("http://{}", free_address());
     let shown = ctl(&format!("{dead},{api}"), &["top", "--once"]);
-    assert_eq!((shown.code(), shown.stderr.as_str()), (0, ""), "the next replica is asked");
-    for word in ["NORMAL", "node 1 in charge", "ovens 4/4", "oven4", "robot3", "camera2", "table-7", "q end"] {
+    assert_eq!((shown.code(), shown.stderr.as_str()), (0, ""), "ctl must try the next replica");
+    for word in ["NORMAL", "node 1 in charge", "ovens 4/4", "oven4", "robot3", "camera2", "table-7", "q quit"] {
         assert!(shown.stdout.contains(word), "{word}:\n{}", shown.stdout);
     }
     assert!(shown.stdout.lines().count() == 24 && shown.stdout.lines().all(|line| line.chars().count() <= 80));
@@ -36,11 +35,11 @@ fn the_live_view_is_printed_once_where_there_is_no_terminal() {
 }
 
 #[test]
-fn menu_and_settings_are_shown_changed_and_put_back() {
+fn menu_and_settings_can_be_shown_and_replaced() {
     let mut kitchen = Kitchen::open();
     let api = kitchen.api();
     let file = kitchen.dir.path().join("file.json").to_string_lossy().into_owned();
-    let put = |text: &str| std::fs::write(&file, text).expect("the folder can be written");
+    let put = |text: &str| std::fs::write(&file, text).expect("the directory is writable");
     assert!(ctl(&api, &["recipes", "list"]).stdout.contains("margherita"));
     let recipe = ctl(&api, &["--json", "recipes", "show", "margherita"]).stdout;
     put(&recipe.replacen("\"title\": \"", "\"title\": \"Our ", 1));
@@ -51,7 +50,7 @@ fn menu_and_settings_are_shown_changed_and_put_back() {
     };
     says(&changed, &["title", "Our", "Margherita"]);
     says(&changed, &["version", "2"]);
-    assert_eq!(ctl(&api, &["recipes", "put", "calzone", &file]).code(), 0, "another one of the same kind");
+    assert_eq!(ctl(&api, &["recipes", "put", "calzone", &file]).code(), 0, "a recipe can be stored under another name");
     assert!(ctl(&api, &["recipes", "list"]).stdout.contains("calzone"));
     let settings = ctl(&api, &["--json", "settings", "show"]).stdout;
     put(&settings.replace("\"failures_max\": 3", "\"failures_max\": 5"));
@@ -59,26 +58,26 @@ fn menu_and_settings_are_shown_changed_and_put_back() {
     put("no json");
     assert!(ctl(&api, &["settings", "put", &file]).stderr.contains("file.json"));
     put("{}");
-    assert_eq!(ctl(&api, &["settings", "put", &file]).code(), 1, "they are replaced whole");
+    assert_eq!(ctl(&api, &["settings", "put", &file]).code(), 1, "the settings must be complete");
     let none = ctl(&api, &["recipes", "show", "pasta"]);
     assert!(none.stderr.contains("Hint: brigade ctl recipes list"), "{}", none.stderr);
     kitchen.assert_well();
 }
 
-/// What an archive holds, by the names of its files.
+/// Unpacks an archive. Returns the name and content of each file.
 fn unpacked(kitchen: &Kitchen, archive: &str) -> Vec<(String, String)> {
     let folder = kitchen.dir.path().join("unpacked");
-    std::fs::create_dir_all(&folder).expect("the folder can be written");
+    std::fs::create_dir_all(&folder).expect("the directory is writable");
     let done = Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(&folder).status();
-    assert!(done.is_ok_and(|status| status.success()), "tar reads {archive}");
+    assert!(done.is_ok_and(|status| status.success()), "tar can't unpack {archive}");
     let mut folders = vec![folder];
     let mut files = Vec::new();
     while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder).expect("it was unpacked").flatten() {
+        for entry in std::fs::read_dir(folder).expect("the directory is readable").flatten() {
             if entry.path().is_dir() {
                 folders.push(entry.path());
             } else {
-                let text = std::fs::read_to_string(entry.path()).expect("all of it is text");
+                let text = std::fs::read_to_string(entry.path()).expect("the bundle contains only text files");
                 files.push((entry.file_name().to_string_lossy().into_owned(), text));
             }
         }
@@ -87,16 +86,16 @@ fn unpacked(kitchen: &Kitchen, archive: &str) -> Vec<(String, String)> {
 }
 
 #[test]
-fn a_bundle_has_what_every_replica_says_and_no_secret() {
+fn debug_bundle_covers_every_replica_and_contains_no_secrets() {
     let kitchen = Kitchen::open_with(|node| {
         node.access = "mode = \"tokens\"".to_owned();
         node.more.push_str("[broker_user]\nname = \"controller\"\npassword = \"hunter2-secret\"\n");
     });
     let path = |name: &str| kitchen.dir.path().join(name).to_string_lossy().into_owned();
-    let token = kitchen.token.clone().expect("a closed kitchen");
-    std::fs::write(path("token"), &token).expect("the folder can be written");
+    let token = kitchen.token.clone().expect("a kitchen that requires tokens has a first one");
+    std::fs::write(path("token"), &token).expect("the directory is writable");
     let ask = |api: &str, words: &[&str]| ctl(api, &[&["--token-file", &path("token")], words].concat());
-    // A token that somebody pasted where it does not belong.
+    // Include a token in a reason, as an operator might do by mistake.
     ask(&kitchen.api(), &["orders", "place", "--recipe", "margherita", "--id", "table-7"]);
     ask(&kitchen.api(), &["orders", "cancel", "table-7", "--reason", &format!("oops {token}")]);
     let dead = format!("http://{}", free_address());
@@ -120,7 +119,7 @@ fn a_bundle_has_what_every_replica_says_and_no_secret() {
     for (name, word) in expected {
         assert!(text(name).contains(word), "{word} in {name}: {}", text(name));
     }
-    let about: Value = serde_json::from_str(text("about.json")).expect("it is JSON");
+    let about: Value = serde_json::from_str(text("about.json")).expect("about.json is valid");
     assert_eq!(
         (&about["replicas"][0]["missing"], &about["replicas"][1]["url"]),
         (&Value::Array(vec![]), &dead.as_str().into())
@@ -131,33 +130,40 @@ fn a_bundle_has_what_every_replica_says_and_no_secret() {
             assert!(!text.contains(secret), "{secret} in {name}");
         }
     }
-    assert!(files.iter().any(|(_, text)| text.contains("oops (blanked)")), "the pasted one was there to be found");
+    assert!(
+        files.iter().any(|(_, text)| text.contains("oops (redacted)")),
+        "the bundle must contain the reason, but not the token in it"
+    );
 
     let again = ask(&kitchen.api(), &["debug-bundle", "--out", &archive]);
-    assert!(again.code() == 1 && again.stderr.contains("exists"), "nothing is overwritten: {}", again.stderr);
+    assert!(
+        again.code() == 1 && again.stderr.contains("exists"),
+        "an existing file must not be overwritten: {}",
+        again.stderr
+    );
     let nobody = ask(&dead, &["debug-bundle", "--out", &path("nobody.tar.gz"), "--config", &config]);
     assert!(nobody.code() == 3 && nobody.stdout.contains("0 files"), "{}{}", nobody.stdout, nobody.stderr);
     let stranger = ctl(&kitchen.api(), &["debug-bundle", "--out", &path("stranger.tar.gz")]);
-    assert!(stranger.code() == 1 && stranger.stderr.contains("Hint: name a token"), "{}", stranger.stderr);
+    assert!(stranger.code() == 1 && stranger.stderr.contains("Hint: set a token"), "{}", stranger.stderr);
 }
 
-/// What a shell says to a script on its standard input; None where it is not installed.
+/// Runs a script in a shell. Returns None if the shell is not installed.
 fn shell(program: &str, arguments: &[&str], script: &str) -> Option<Ended> {
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().ok()?;
     child.stdin.take()?.write_all(script.as_bytes()).ok()?;
-    let output = child.wait_with_output().expect("a child can be read");
+    let output = child.wait_with_output().expect("the child's output can be read");
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
     Some(Ended { status: output.status, stdout: text(output.stdout), stderr: text(output.stderr) })
 }
 
 #[test]
-fn a_shell_completes_the_words_of_the_program() {
-    // It is longer than what a pipe holds while nobody reads.
+fn shell_completes_commands_and_options() {
+    // The script is larger than a pipe's buffer, so the test must read it while the program is writing.
     let script = |name: &str| {
         let output = brigade(&["completions", name]).output().expect("the program was built");
-        String::from_utf8(output.stdout).expect("a script is text")
+        String::from_utf8(output.stdout).expect("the script is valid UTF-8")
     };
     let bash = script("bash");
     let complete = |words: &[&str]| {
@@ -168,7 +174,7 @@ fn a_shell_completes_the_words_of_the_program() {
             words[last],
             words[last - 1]
         );
-        let said = shell("bash", &["--norc"], &asks).expect("bash is everywhere");
+        let said = shell("bash", &["--norc"], &asks).expect("bash is installed");
         assert_eq!(said.stderr, "");
         said.stdout.trim().to_owned()
     };

@@ -1,5 +1,6 @@
-//! `brigade ctl devices enrol` as a site uses it: a real mosquitto, or the embedded broker, with the files that it writes, a kitchen and devices with the keys that it
-//! draws, over TLS. Who has no key, or another's, is not heard.
+//! Tests `brigade ctl devices enrol` as an operator would use it at a real site. A real mosquitto or the embedded broker uses the files created
+//! by the enrolment, and the controller and the devices connect over TLS with their new keys. The broker must refuse clients without a key, and
+//! clients with another device's key.
 
 #[path = "support/process.rs"]
 mod process;
@@ -13,7 +14,7 @@ use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-/// A site before anything runs: configuration, certificates, and the folder that enrolling fills.
+/// A site at which no processes are running yet: a configuration, certificates, and a directory for the enrolment files.
 struct Site {
     dir: tempfile::TempDir,
     api: String,
@@ -23,10 +24,10 @@ struct Site {
 
 impl Site {
     fn new() -> Self {
-        let dir = tempfile::tempdir().expect("a temporary folder");
+        let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let (api, broker) = (free_address(), free_address());
-        let site = Self { dir, api, broker, runtime: runtime.expect("a runtime") };
+        let site = Self { dir, api, broker, runtime: runtime.expect("the runtime can be created") };
         let text = format!(
             "kitchen = \"k1\"\nnode = 1\ndata_dir = {:?}\nbrokers = [\"mqtts://{}\"]\n\
              nodes = [{{ id = 1, peer = {:?}, api = {:?} }}]\naccess = {{ admin_token_file = {:?} }}\n\
@@ -50,7 +51,7 @@ impl Site {
     }
 
     fn write(&self, name: &str, text: &str) -> String {
-        std::fs::write(self.path(name), text).expect("the folder can be written");
+        std::fs::write(self.path(name), text).expect("the directory is writable");
         self.path(name)
     }
 
@@ -63,18 +64,20 @@ impl Site {
         run(brigade(&[&["ctl", "--api", &api, "--ca", &ca, "--token-file", &token], words].concat()))
     }
 
-    /// What a reading command answers, once it does.
+    /// Returns the JSON output of a read-only command, or null if it fails.
     fn ask(&self, words: &[&str]) -> Value {
         serde_json::from_str(&self.ctl(&[&["--json"], words].concat()).stdout).unwrap_or_default()
     }
 
+    /// Runs `brigade ctl devices enrol`.
     fn enrol(&self, words: &[&str]) -> Ended {
         let (config, dir) = (self.path("node.toml"), self.path("mosquitto"));
         let files = ["devices", "enrol", "--config", &config, "--dir", &dir, "--broker-dir", &dir];
         self.ctl(&[&files, words].concat())
     }
 
-    fn enrolled(&self, words: &[&str]) -> String {
+    /// Enrols a device, and returns the command's output. Panics if the command fails.
+    fn enrol_successfully(&self, words: &[&str]) -> String {
         let ended = self.enrol(words);
         assert_eq!(ended.code(), 0, "{words:?}: {}", ended.stderr);
         ended.stdout
@@ -90,15 +93,15 @@ impl Site {
 
     fn key(&self, id: &str) -> String {
         let text = std::fs::read_to_string(self.device_file(id)).expect("an enrolled device has a file");
-        let line = text.lines().find_map(|line| line.strip_prefix("key = ")).expect("its key is in it");
+        let line = text.lines().find_map(|line| line.strip_prefix("key = ")).expect("the file contains the key");
         line.trim_matches('"').to_owned()
     }
 
-    /// A broker with what enrolling wrote.
-    fn broker(&self, make: Make) -> Process {
-        let command = match make {
-            Make::Mosquitto => self.mosquitto(),
-            Make::Embedded => brigade(&[
+    /// Starts a broker with the files created by the enrolment.
+    fn broker(&self, kind: BrokerKind) -> Process {
+        let command = match kind {
+            BrokerKind::Mosquitto => self.mosquitto(),
+            BrokerKind::Embedded => brigade(&[
                 "broker",
                 "--listen",
                 &self.broker,
@@ -111,7 +114,7 @@ impl Site {
             ]),
         };
         let process = Process::start(command, Path::new(&self.path("broker.log")));
-        wait_for("the broker", || std::net::TcpStream::connect(&self.broker).ok());
+        wait_for("the broker to accept connections", || std::net::TcpStream::connect(&self.broker).ok());
         process
     }
 
@@ -120,7 +123,7 @@ impl Site {
         let text = self.read("mosquitto/brigade.conf");
         assert!(text.contains(&format!("\nlistener {port}\n")), "{text}");
         let text = text.replace(&format!("listener {port}"), &format!("listener {port} {host}"));
-        // As root it would drop to a user who can't read a temporary folder.
+        // If started as root, mosquitto would switch to another user, who can't read the temporary directory.
         let config = self.write("mosquitto.conf", &format!("{text}user root\n"));
         let path = std::env::var("PATH").unwrap_or_default();
         let mut command = Command::new("mosquitto");
@@ -132,35 +135,39 @@ impl Site {
         Process::start(brigade(words), Path::new(&self.path(log)))
     }
 
-    /// Somebody who speaks MQTT, with these credentials.
+    /// Creates an MQTT client with the given credentials. It connects in the background.
     fn client(&self, id: &str, credentials: Option<(&str, &str)>) -> Client {
         let credentials = credentials.map(|(user, key)| (user.to_owned(), key.to_owned()));
-        let dialer = Dialer::trusting(&PathBuf::from(self.path("certs/ca.pem"))).expect("certs issue made it");
+        let dialer =
+            Dialer::trusting(&PathBuf::from(self.path("certs/ca.pem"))).expect("`certs issue` has created the CA");
         let options = Options::new(format!("mqtts://{}", self.broker), id);
         self.runtime
-            .block_on(async { Client::connect(Options { credentials, dialer, ..options }).expect("an address") })
+            .block_on(async { Client::connect(Options { credentials, dialer, ..options }).expect("the URL is valid") })
     }
 
-    /// Whether the broker lets this client in.
-    fn lets_in(&self, client: &mut Client) -> bool {
+    /// Returns true if the broker accepts this client.
+    fn accepts(&self, client: &mut Client) -> bool {
         self.runtime.block_on(async { matches!(client.events.next().await, Some(Event::Connected { .. })) })
     }
 
-    /// Returns when the broker has ended a connection.
+    /// Waits until the broker has closed the client's connection.
     fn wait_until_ended(&self, client: &mut Client) {
         let ended = async { while !matches!(client.events.next().await, Some(Event::Ended(_)) | None) {} };
-        self.runtime.block_on(async { tokio::time::timeout(process::PATIENCE, ended).await }).expect("it ends");
+        self.runtime
+            .block_on(async { tokio::time::timeout(process::PATIENCE, ended).await })
+            .expect("the broker closes the connection");
     }
 
-    /// The same, let in and subscribed. A broker that refuses a subscription ends it.
-    fn listener(&self, id: &str, credentials: Option<(&str, &str)>, leaves: &[&str]) -> Client {
+    /// Connects a client, and waits until it is subscribed. A broker is also allowed to close the connection when it refuses a subscription.
+    fn subscriber(&self, id: &str, credentials: Option<(&str, &str)>, leaves: &[&str]) -> Client {
         let credentials = credentials.map(|(user, key)| (user.to_owned(), key.to_owned()));
-        let dialer = Dialer::trusting(&PathBuf::from(self.path("certs/ca.pem"))).expect("certs issue made it");
+        let dialer =
+            Dialer::trusting(&PathBuf::from(self.path("certs/ca.pem"))).expect("`certs issue` has created the CA");
         let subscriptions = leaves.iter().map(|leaf| (format!("brigade/v1/k1/{leaf}"), Qos::AtLeastOnce)).collect();
         let options = Options::new(format!("mqtts://{}", self.broker), id);
         let options = Options { credentials, dialer, subscriptions, ..options };
-        let mut client = self.runtime.block_on(async { Client::connect(options).expect("an address") });
-        assert!(self.lets_in(&mut client), "{id}");
+        let mut client = self.runtime.block_on(async { Client::connect(options).expect("the URL is valid") });
+        assert!(self.accepts(&mut client), "{id}");
         if !leaves.is_empty() {
             let next = self.runtime.block_on(client.events.next());
             assert!(matches!(next, Some(Event::Subscribed | Event::Ended(_))), "{id}: {next:?}");
@@ -168,32 +175,34 @@ impl Site {
         client
     }
 
-    fn say(&self, from: &Client, leaf: &str) {
+    fn publish(&self, from: &Client, leaf: &str) {
         let publication = Publication::new(format!("brigade/v1/k1/{leaf}"), "{}", Qos::AtLeastOnce);
-        // MQTT 5 says that it is not allowed; what counts is what others heard.
+        // With MQTT 5, the broker reports the refusal. The test checks only what other clients receive.
         let _ = self.runtime.block_on(from.publisher.publish_acknowledged(publication));
     }
 
-    /// What a client hears next: so many messages, or fewer if its connection ends.
-    fn heard(&self, client: &mut Client, count: usize) -> Vec<String> {
-        let hear = async {
-            let mut heard = Vec::new();
-            while heard.len() < count {
+    /// Returns the topics of the next `count` messages, or fewer if the broker closes the connection.
+    fn received(&self, client: &mut Client, count: usize) -> Vec<String> {
+        let receive = async {
+            let mut received = Vec::new();
+            while received.len() < count {
                 match client.events.next().await {
-                    Some(Event::Message(message)) => heard.push(message.topic().replace("brigade/v1/k1/", "")),
+                    Some(Event::Message(message)) => received.push(message.topic().replace("brigade/v1/k1/", "")),
                     Some(Event::Ended(_)) | None => break,
                     Some(_) => {}
                 }
             }
-            heard
+            received
         };
-        self.runtime.block_on(async { tokio::time::timeout(process::PATIENCE, hear).await }).expect("they are heard")
+        self.runtime
+            .block_on(async { tokio::time::timeout(process::PATIENCE, receive).await })
+            .expect("the messages arrive within the time limit")
     }
 
-    fn say_facts(&self, from: &Client, device: &str) {
+    fn publish_facts(&self, from: &Client, device: &str) {
         let facts = json!({ "v": 1, "kind": "oven", "fw": "1", "proto": 1, "lanes": [0], "actions": [] }).to_string();
         let publication = Publication::new(format!("brigade/v1/k1/{device}/facts"), facts, Qos::AtLeastOnce);
-        // MQTT 5 says that it is not allowed; what counts is what the kitchen heard.
+        // With MQTT 5, the broker reports the refusal. The test checks only what the kitchen receives.
         let _ = self.runtime.block_on(from.publisher.publish_acknowledged(publication));
     }
 
@@ -204,138 +213,148 @@ impl Site {
     }
 }
 
-/// Which broker. Both get the same files.
+/// Kind of broker. Both kinds use the same files.
 #[derive(Clone, Copy)]
-enum Make {
+enum BrokerKind {
     Mosquitto,
     Embedded,
 }
 
-/// Tells a broker that its files have changed. The embedded one looks by itself.
-fn reload(make: Make, broker: &Process) {
-    match make {
-        Make::Mosquitto => hang_up(broker),
-        Make::Embedded => {}
+/// Makes a broker reload its files. The embedded broker detects changes on its own.
+fn reload(kind: BrokerKind, broker: &Process) {
+    match kind {
+        BrokerKind::Mosquitto => send_sighup(broker),
+        BrokerKind::Embedded => {}
     }
 }
 
-fn hang_up(mosquitto: &Process) {
+fn send_sighup(mosquitto: &Process) {
     let told = Command::new("kill").arg("-HUP").arg(mosquitto.id().to_string()).status();
-    assert!(told.is_ok_and(|status| status.success()), "the broker takes a signal");
+    assert!(told.is_ok_and(|status| status.success()), "can't send SIGHUP to the broker");
 }
 
 #[test]
-fn an_enrolled_line_cooks_over_tls_and_whoever_has_no_key_is_not_heard() {
-    an_enrolled_line_cooks(Make::Mosquitto);
+fn enrolled_devices_complete_order_over_tls_with_mosquitto() {
+    assert_enrolled_devices_complete_order(BrokerKind::Mosquitto);
 }
 
 #[test]
-fn an_enrolled_line_cooks_at_a_closed_embedded_broker_just_as_well() {
-    an_enrolled_line_cooks(Make::Embedded);
+fn enrolled_devices_complete_order_over_tls_with_embedded_broker() {
+    assert_enrolled_devices_complete_order(BrokerKind::Embedded);
 }
 
-fn an_enrolled_line_cooks(make: Make) {
+fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
     let site = Site::new();
-    site.enrolled(&["robot1", "--kind", "robot.before_oven"]);
-    site.enrolled(&["oven1", "--kind", "oven", "--lane", "0,1", "--zone", "line-a"]);
-    site.enrolled(&["robot3", "--kind", "robot.after_oven"]);
-    site.enrolled(&["camera1", "--kind", "camera", "--stage", "prep"]);
-    let broker = site.broker(make);
+    site.enrol_successfully(&["robot1", "--kind", "robot.before_oven"]);
+    site.enrol_successfully(&["oven1", "--kind", "oven", "--lane", "0,1", "--zone", "line-a"]);
+    site.enrol_successfully(&["robot3", "--kind", "robot.after_oven"]);
+    site.enrol_successfully(&["camera1", "--kind", "camera", "--stage", "prep"]);
+    let broker = site.broker(kind);
     let _node = site.start(&["controller", "--config", &site.path("node.toml")], "node.log");
-    // What is carried is in the world of one process: three files in one, speeded up. The camera runs with its file as it is.
+    // Simulated pizzas can't move between processes. So the test merges the line files of three devices into one, and increases the speed. The
+    // camera uses its own file unchanged.
     let line =
         ["robot1", "oven1", "robot3"].map(|id| std::fs::read_to_string(site.device_file(id)).unwrap_or_default());
-    let devices: String = line.iter().map(|text| &text[text.find("[[device]]").expect("a device")..]).collect();
-    let head = &line[0][..line[0].find("[[device]]").expect("a device")];
+    let devices: String =
+        line.iter().map(|text| &text[text.find("[[device]]").expect("the file contains a device")..]).collect();
+    let head = &line[0][..line[0].find("[[device]]").expect("the file contains a device")];
     let line = site.write("mosquitto/devices/robot1/line.toml", &format!("{head}speed_pct = 6000\n{devices}"));
     let _line = site.start(&["device", "--line", &line], "line.log");
     let _camera = site.start(&["device", "--line", &site.device_file("camera1")], "camera.log");
-    wait_for("four devices", || (site.device_ids().len() == 4).then_some(()));
+    wait_for("all four devices to connect", || (site.device_ids().len() == 4).then_some(()));
 
     let key = site.key("robot1");
     let robot1 = site.client("another", Some(("robot1", &key)));
-    site.say_facts(&robot1, "oven9");
-    let placed = wait_for("an order that is taken", || {
+    site.publish_facts(&robot1, "oven9");
+    let placed = wait_for("the order to be accepted", || {
         let placed = site.ctl(&["orders", "place", "--recipe", "margherita", "--id", "a"]);
         (placed.code() == 0).then_some(placed)
     });
     assert_eq!(placed.stderr, "");
-    wait_for("an order that is READY", || (site.ask(&["orders", "show", "a"])["status"] == "READY").then_some(()));
-    assert_eq!(site.device_ids(), ["camera1", "oven1", "robot1", "robot3"], "nobody spoke for another");
+    wait_for("the order to be READY", || (site.ask(&["orders", "show", "a"])["status"] == "READY").then_some(()));
+    assert_eq!(
+        site.device_ids(),
+        ["camera1", "oven1", "robot1", "robot3"],
+        "the broker must refuse facts sent on behalf of another device"
+    );
 
-    assert!(!site.lets_in(&mut site.client("nobody", None)), "without a key");
-    assert!(!site.lets_in(&mut site.client("robot3", Some(("robot3", &key)))), "with another's key");
+    assert!(!site.accepts(&mut site.client("nobody", None)), "a client without a key must be refused");
+    assert!(!site.accepts(&mut site.client("robot3", Some(("robot3", &key)))), "another device's key must be refused");
     let mut before = site.client("camera", Some(("camera1", &site.key("camera1"))));
-    assert!(site.lets_in(&mut before));
+    assert!(site.accepts(&mut before));
     let old = site.key("camera1");
-    site.enrolled(&["camera1", "--kind", "camera", "--stage", "prep", "--rotate"]);
-    reload(make, &broker);
+    site.enrol_successfully(&["camera1", "--kind", "camera", "--stage", "prep", "--rotate"]);
+    reload(kind, &broker);
     site.wait_until_ended(&mut before);
-    assert!(!site.lets_in(&mut site.client("camera", Some(("camera1", &old)))), "the key of before");
+    assert!(!site.accepts(&mut site.client("camera", Some(("camera1", &old)))), "the old key must be refused");
     let mut now = site.client("camera", Some(("camera1", &site.key("camera1"))));
-    assert!(site.lets_in(&mut now), "the new one");
+    assert!(site.accepts(&mut now), "the new key must be accepted");
     assert_eq!(site.unenrol("camera1").code(), 0);
-    reload(make, &broker);
+    reload(kind, &broker);
     site.wait_until_ended(&mut now);
 }
 
 #[test]
-fn at_a_closed_broker_everybody_says_and_hears_what_is_his_alone() {
-    for make in [Make::Mosquitto, Make::Embedded] {
-        everybody_says_and_hears_what_is_his_alone(make);
+fn broker_limits_each_user_to_its_topics() {
+    for kind in [BrokerKind::Mosquitto, BrokerKind::Embedded] {
+        assert_users_are_limited_to_their_topics(kind);
     }
 }
 
-fn everybody_says_and_hears_what_is_his_alone(make: Make) {
+fn assert_users_are_limited_to_their_topics(kind: BrokerKind) {
     let site = Site::new();
     for id in ["robot1", "robot2"] {
-        site.enrolled(&[id, "--kind", "robot.before_oven"]);
+        site.enrol_successfully(&[id, "--kind", "robot.before_oven"]);
     }
-    let _broker = site.broker(make);
-    // Somebody without a key, who connects and then says nothing, keeps nobody out.
+    let _broker = site.broker(kind);
+    // A client that connects and sends nothing must not block other clients.
     let _silent = std::net::TcpStream::connect(&site.broker).expect("the broker's port is open");
     let health = |scheme: &str| {
         run(brigade(&["health", &format!("{scheme}://{}", site.broker), "--ca", &site.path("certs/ca.pem")]))
     };
-    assert_eq!(health("mqtts").code(), 0, "being told no shows that it is well: {}", health("mqtts").stderr);
-    assert_eq!(health("mqtt").code(), 1, "nobody is answered in plain");
+    assert_eq!(health("mqtts").code(), 0, "a broker that refuses the login is healthy: {}", health("mqtts").stderr);
+    assert_eq!(health("mqtt").code(), 1, "the broker must not respond without TLS");
     let key = site.key("robot2");
-    assert!(!site.lets_in(&mut site.client("x", None)), "nobody in particular");
-    assert!(!site.lets_in(&mut site.client("x", Some(("robot2", "")))), "no key");
-    assert!(!site.lets_in(&mut site.client("x", Some(("robot2", &key[1..])))), "a wrong key");
-    assert!(!site.lets_in(&mut site.client("x", Some(("robot1", &key)))), "another's key");
-    assert!(!site.lets_in(&mut site.client("x", Some(("robot9", &key)))), "a name that is not enrolled");
+    assert!(!site.accepts(&mut site.client("x", None)), "no credentials");
+    assert!(!site.accepts(&mut site.client("x", Some(("robot2", "")))), "an empty key");
+    assert!(!site.accepts(&mut site.client("x", Some(("robot2", &key[1..])))), "a wrong key");
+    assert!(!site.accepts(&mut site.client("x", Some(("robot1", &key)))), "another device's key");
+    assert!(!site.accepts(&mut site.client("x", Some(("robot9", &key)))), "a user that is not enrolled");
 
     let password = site.read("mosquitto/controller-password");
     let controller = Some(("controller", password.trim()));
-    let mut kitchen = site.listener("kitchen", controller, &["+/conn", "+/facts", "+/state", "+/hb", "+/obs"]);
+    let mut kitchen = site.subscriber("kitchen", controller, &["+/conn", "+/facts", "+/state", "+/hb", "+/obs"]);
     let mut robot1 =
-        site.listener("one", Some(("robot1", &site.key("robot1"))), &["robot1/cmd", "all/cmd", "ctl/leader"]);
-    let robot2 = site.listener("two", Some(("robot2", &key)), &["robot2/cmd"]);
+        site.subscriber("one", Some(("robot1", &site.key("robot1"))), &["robot1/cmd", "all/cmd", "ctl/leader"]);
+    let robot2 = site.subscriber("two", Some(("robot2", &key)), &["robot2/cmd"]);
     for foreign in ["robot1/facts", "robot1/cmd", "robot2/cmd", "robot1/lease", "all/cmd", "ctl/leader", "robot9/obs"] {
-        site.say(&robot2, foreign);
+        site.publish(&robot2, foreign);
     }
     for own in ["conn", "facts", "state", "hb", "obs"] {
-        site.say(&robot2, &format!("robot2/{own}"));
+        site.publish(&robot2, &format!("robot2/{own}"));
     }
-    assert_eq!(site.heard(&mut kitchen, 5), ["robot2/conn", "robot2/facts", "robot2/state", "robot2/hb", "robot2/obs"]);
+    assert_eq!(
+        site.received(&mut kitchen, 5),
+        ["robot2/conn", "robot2/facts", "robot2/state", "robot2/hb", "robot2/obs"]
+    );
 
-    // ctl/leader and commands are the controllers'. Whoever listens at another's door hears nothing, whether the broker says so or not.
-    let mut nosy = site.listener("nosy", Some(("robot2", &key)), &["robot1/cmd", "+/cmd", "all/cmd"]);
-    let speaker = site.listener("speaker", controller, &[]);
-    for of_controllers in ["robot1/cmd", "ctl/leader", "all/cmd"] {
-        site.say(&speaker, of_controllers);
+    // Only controllers may publish to `ctl/leader` and to the command topics. A device that subscribes to another device's topics must not
+    // receive messages for that device.
+    let mut eavesdropper = site.subscriber("nosy", Some(("robot2", &key)), &["robot1/cmd", "+/cmd", "all/cmd"]);
+    let speaker = site.subscriber("speaker", controller, &[]);
+    for controller_topic in ["robot1/cmd", "ctl/leader", "all/cmd"] {
+        site.publish(&speaker, controller_topic);
     }
-    assert_eq!(site.heard(&mut robot1, 3), ["robot1/cmd", "ctl/leader", "all/cmd"]);
-    let heard = site.heard(&mut nosy, 1);
-    assert!(heard.is_empty() || heard == ["all/cmd"], "{heard:?}");
+    assert_eq!(site.received(&mut robot1, 3), ["robot1/cmd", "ctl/leader", "all/cmd"]);
+    let received = site.received(&mut eavesdropper, 1);
+    assert!(received.is_empty() || received == ["all/cmd"], "{received:?}");
 }
 
 #[test]
-fn a_device_is_judged_over_tls_at_the_brokers_of_a_site() {
+fn conformance_kit_works_over_tls() {
     let site = Site::new();
-    site.enrolled(&["camera1", "--kind", "camera", "--stage", "prep"]);
-    let _broker = site.broker(Make::Mosquitto);
+    site.enrol_successfully(&["camera1", "--kind", "camera", "--stage", "prep"]);
+    let _broker = site.broker(BrokerKind::Mosquitto);
     let _camera = site.start(&["device", "--line", &site.device_file("camera1")], "camera.log");
     let (broker, ca) = (format!("mqtts://{}", site.broker), site.path("certs/ca.pem"));
     let password = site.read("mosquitto/controller-password").trim().to_owned();
@@ -344,56 +363,53 @@ fn a_device_is_judged_over_tls_at_the_brokers_of_a_site() {
             broker: broker.clone(),
             credentials: Some(("controller".to_owned(), password.clone())),
             dialer: Dialer::towards([broker.as_str()], ca).expect("the CA can be read"),
-            kitchen: "k1".parse().expect("an id"),
-            device: "camera1".parse().expect("an id"),
+            kitchen: "k1".parse().expect("the ID is valid"),
+            device: "camera1".parse().expect("the ID is valid"),
             only: vec!["M5".to_owned()],
             patience_ms: 15_000,
         };
         let judged = brigade_conform::run(options, brigade_conform::Hands::default(), |_| {});
-        Runtime::new().expect("a runtime").block_on(judged)
+        Runtime::new().expect("the runtime can be created").block_on(judged)
     };
-    let report = judge(Some(Path::new(&ca))).expect("broker and device are there");
+    let report = judge(Some(Path::new(&ca))).expect("the broker and the device respond");
     assert!(report.failed().is_empty() && report.summary().contains("1 passed"), "{}", report.summary());
-    let error = judge(None).map(|_| ()).expect_err("nobody trusts this CA").to_string();
+    let error = judge(None).map(|_| ()).expect_err("the CA is not trusted").to_string();
     assert!(error.contains("UnknownIssuer"), "{error}");
 }
 
 #[test]
-fn enrolling_again_keeps_every_key_and_what_an_operator_changed() {
+fn keys_and_edited_files_are_kept_if_enrolment_is_repeated() {
     let site = Site::new();
-    let first = site.enrolled(&["robot1", "--kind", "robot.before_oven"]);
-    for word in ["its key is new", "broker_user.password_file", "start it anew", "devices/robot1"] {
+    let first = site.enrol_successfully(&["robot1", "--kind", "robot.before_oven"]);
+    for word in ["its key is new", "broker_user.password_file", "restart mosquitto", "devices/robot1"] {
         assert!(first.contains(word), "{word}: {first}");
     }
     let files = ["brigade.passwd", "brigade.acl", "brigade.conf", "controller-password", "devices/robot1/device.toml"];
     let all = || files.map(|name| site.read(&format!("mosquitto/{name}")));
     let before = all();
-    let again = site.enrolled(&["robot1", "--kind", "robot.before_oven"]);
-    assert!(again.contains("no reload is needed") && again.contains("its key stays"), "{again}");
+    let again = site.enrol_successfully(&["robot1", "--kind", "robot.before_oven"]);
+    assert!(again.contains("no reload is needed") && again.contains("its key was kept"), "{again}");
     assert_eq!(all(), before);
-    let second = site.enrolled(&["oven1", "--kind", "oven"]);
+    let second = site.enrol_successfully(&["oven1", "--kind", "oven"]);
     assert!(second.contains("SIGHUP"), "{second}");
     let [passwords, ..] = all();
     assert!(passwords.starts_with(&before[0]) && passwords.lines().count() == 3, "{passwords}");
 
     site.write("mosquitto/brigade.acl", "# ours\n");
-    let stays = site.enrolled(&["robot1", "--kind", "robot.before_oven", "--rotate"]);
-    assert!(
-        stays.contains("brigade.acl is not as this command would write it") && stays.contains("its key is new"),
-        "{stays}"
-    );
+    let stays = site.enrol_successfully(&["robot1", "--kind", "robot.before_oven", "--rotate"]);
+    assert!(stays.contains("brigade.acl was edited and is kept") && stays.contains("its key is new"), "{stays}");
     assert_eq!(site.read("mosquitto/brigade.acl"), "# ours\n");
     assert!(!site.read("mosquitto/brigade.passwd").contains(before[0].lines().last().unwrap_or_default()));
     let controllers = site.read("mosquitto/controller-password");
-    assert!(site.enrolled(&["--controller"]).contains("its key stays"));
-    site.enrolled(&["--controller", "--rotate"]);
+    assert!(site.enrol_successfully(&["--controller"]).contains("its key was kept"));
+    site.enrol_successfully(&["--controller", "--rotate"]);
     assert_ne!(site.read("mosquitto/controller-password"), controllers);
 
-    std::fs::remove_dir_all(site.path("mosquitto/devices/oven1")).expect("it is there");
+    std::fs::remove_dir_all(site.path("mosquitto/devices/oven1")).expect("the directory exists");
     let refused: [(&[&str], &str); 5] = [
-        (&["oven1", "--kind", "oven"], "--rotate draws another"),
+        (&["oven1", "--kind", "oven"], "create a new key with --rotate"),
         (&["a:b", "--kind", "oven"], "no colon"),
-        (&["ctl", "--kind", "oven"], "word of the protocol"),
+        (&["ctl", "--kind", "oven"], "reserved for the protocol"),
         (&["controller", "--kind", "oven"], "the controllers' user"),
         (&["robot9"], "--kind"),
     ];

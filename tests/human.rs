@@ -1,7 +1,7 @@
-//! A person at a tablet as a device of a real kitchen: the only robot after the oven dies, and a person takes over.
+//! Tests a person with a tablet who replaces the only after-oven robot in a kitchen.
 //!
-//! The kitchen is a process, the line and the person's program run here; the person presses the page's buttons over HTTP, and what his hands
-//! do he does to the simulated world.
+//! The controller runs as a separate process. The devices and the tablet's server run in the test's process. The simulated person sends the
+//! same HTTP requests as the buttons of the tablet's page, and moves pizzas in the simulated world.
 
 #[path = "support/process.rs"]
 mod process;
@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
-use brigade::device::human::{self, Doors, Options, Station};
+use brigade::device::human::{self, Options, PageAccess, Station};
 use brigade::device::line::{self, Line, LineHandle};
 use brigade::device::runtime;
 use brigade::device::sim::{Place, World};
@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-/// A kitchen with a line, and the tablet of a person who is its other hand after the oven.
+/// A kitchen with devices, and a tablet for a person who takes pizzas out of the oven and finishes them.
 struct Site {
     kitchen: Kitchen,
     line: Arc<LineHandle>,
@@ -31,7 +31,7 @@ struct Site {
 }
 
 impl Site {
-    fn open(doors: Doors) -> Self {
+    fn open(doors: PageAccess) -> Self {
         let kitchen = Kitchen::open();
         let stop = CancellationToken::new();
         let name: Id = kitchen.node.kitchen.parse().unwrap();
@@ -50,16 +50,16 @@ impl Site {
         });
         let http = Dialer::plain().http().build().unwrap();
         let site = Self { kitchen, line: Arc::new(line), tablet, stop, http };
-        site.take_time();
-        wait_for("everybody, adopted", || {
+        site.slow_down_recipe();
+        wait_for("all four devices to be adopted", || {
             let devices = site.kitchen.devices();
             (devices.len() == 4 && devices.iter().all(|d| d["standing"] == "ADOPTED")).then_some(())
         });
         site
     }
 
-    /// A recipe that is quick, and burns late: a test takes a while to press a button.
-    fn take_time(&self) {
+    /// Changes the recipe to short steps and a long window, because the simulated person reacts slowly compared with the accelerated kitchen.
+    fn slow_down_recipe(&self) {
         let mut recipe = self.kitchen.get("/v1/recipes/margherita").body;
         let fields = recipe.as_object_mut().unwrap();
         fields.retain(|name, _| name != "id" && name != "version");
@@ -75,15 +75,15 @@ impl Site {
         assert_eq!(self.kitchen.put("/v1/recipes/margherita", recipe.to_string()).status, 200);
     }
 
-    fn ask(&self, path: &str) -> Value {
+    fn get(&self, path: &str) -> Value {
         self.kitchen.block_on(async {
             let answer = self.http.get(format!("http://{}{path}", self.tablet)).send().await.unwrap();
             answer.json().await.unwrap()
         })
     }
 
-    fn say(&self, path: &str, body: Value) -> (u16, Value) {
-        self.kitchen.block_on(say(&self.http, self.tablet, path, body))
+    fn post(&self, path: &str, body: Value) -> (u16, Value) {
+        self.kitchen.block_on(post(&self.http, self.tablet, path, body))
     }
 
     fn person(&self) -> Value {
@@ -97,132 +97,135 @@ impl Drop for Site {
     }
 }
 
-async fn say(http: &reqwest::Client, tablet: SocketAddr, path: &str, body: Value) -> (u16, Value) {
+async fn post(http: &reqwest::Client, tablet: SocketAddr, path: &str, body: Value) -> (u16, Value) {
     let answer = http.post(format!("http://{tablet}{path}")).json(&body).send().await.unwrap();
     (answer.status().as_u16(), answer.json().await.unwrap_or_default())
 }
 
-/// A person who does what his tablet says, until he is told to go home.
-struct Worker {
-    goes: Arc<AtomicBool>,
+/// A simulated person, who performs the tasks shown on the tablet until `stop` is called.
+struct Person {
+    stopped: Arc<AtomicBool>,
     done: Arc<Mutex<Vec<String>>>,
 }
 
-impl Worker {
-    fn begins(site: &Site) -> Self {
-        let (goes, done) = (Arc::new(AtomicBool::new(false)), Arc::new(Mutex::new(Vec::new())));
+impl Person {
+    fn start(site: &Site) -> Self {
+        let (stopped, done) = (Arc::new(AtomicBool::new(false)), Arc::new(Mutex::new(Vec::new())));
         let (http, tablet, line) = (site.http.clone(), site.tablet, site.line.clone());
-        let (going, doing) = (goes.clone(), done.clone());
+        let (is_stopped, done_tasks) = (stopped.clone(), done.clone());
         site.kitchen.block_on(async move {
             tokio::spawn(async move {
                 let mut after = String::new();
-                while !going.load(Ordering::Relaxed) {
+                while !is_stopped.load(Ordering::Relaxed) {
                     let desk: Value =
                         http.get(format!("http://{tablet}/desk{after}")).send().await.unwrap().json().await.unwrap();
                     after = format!("?after={}", desk["change"]);
                     if desk["task"].is_object() {
-                        obey(&http, tablet, line.world(), &desk["task"], &doing).await;
+                        do_step(&http, tablet, line.world(), &desk["task"], &done_tasks).await;
                     }
                 }
             });
         });
-        Self { goes, done }
+        Self { stopped, done }
     }
 
-    fn goes_home(&self) {
-        self.goes.store(true, Ordering::Relaxed);
+    fn stop(&self) {
+        self.stopped.store(true, Ordering::Relaxed);
     }
 }
 
-/// One step: begin what is asked, or do it and say so.
-async fn obey(http: &reqwest::Client, tablet: SocketAddr, world: &World, task: &Value, done: &Mutex<Vec<String>>) {
+/// Starts the task if it is waiting. Otherwise, performs it and reports that it is done.
+async fn do_step(http: &reqwest::Client, tablet: SocketAddr, world: &World, task: &Value, done: &Mutex<Vec<String>>) {
     let word = if task["state"] == "WAITING" { "start" } else { "done" };
     if word == "done" {
         let hands = Place::new("ann".parse::<Id>().unwrap(), 0);
         let oven = Place::new("oven1".parse::<Id>().unwrap(), 0);
         match task["act"].as_str().unwrap() {
-            "unload" => drop(world.carry(&oven, hands).expect("it lies in the oven")),
-            "finish" => drop(world.take_away(&hands).expect("he holds it")),
+            "unload" => drop(world.carry(&oven, hands).expect("the pizza is in the oven")),
+            "finish" => drop(world.take_away(&hands).expect("the person is holding the pizza")),
             "discard" => drop(world.take_away(&hands).or_else(|| world.take_away(&oven))),
-            other => panic!("a person after the oven was asked to {other}"),
+            other => panic!("unexpected task for this person: {other}"),
         }
         done.lock().unwrap().push(task["act"].as_str().unwrap().to_owned());
     }
     let body = json!({ "task": task["task"], "att": task["att"], "word": word });
-    let (status, answer) = say(http, tablet, "/desk/word", body).await;
+    let (status, answer) = post(http, tablet, "/desk/word", body).await;
     assert!(status == 200 || status == 409, "{word}: {answer}");
 }
 
 #[test]
-fn a_person_takes_over_when_the_only_robot_after_the_oven_is_lost() {
-    let site = Site::open(Doors::default());
+fn person_takes_over_from_lost_robot() {
+    let site = Site::open(PageAccess::default());
     assert_eq!(site.person()["kind"], "human");
-    // Nobody has said that he works: he counts for nothing.
-    wait_for("a person who is away", || (site.person()["mode"] == "MANUAL").then_some(()));
+    // The kitchen must not schedule tasks for a person who has not started work.
+    wait_for("the person to be unavailable", || (site.person()["mode"] == "MANUAL").then_some(()));
     assert!(site.line.kill(&"robot3".parse().unwrap()));
-    wait_for("a kitchen that can't finish", || {
+    wait_for("the kitchen to be unable to finish pizzas", || {
         let status = site.kitchen.get("/v1/kitchen").body["status"].to_string();
         (status.contains("OUT_OF_ORDER") && status.contains("finish")).then_some(())
     });
     site.kitchen.order("a");
-    let worker = Worker::begins(&site);
-    assert_eq!(site.say("/desk/presence", json!({ "works": true })).0, 200);
+    let ann = Person::start(&site);
+    assert_eq!(site.post("/desk/presence", json!({ "works": true })).0, 200);
     site.kitchen.wait_until_ready("a");
-    worker.goes_home();
-    assert_eq!(*worker.done.lock().unwrap(), ["unload", "finish"]);
+    ann.stop();
+    assert_eq!(*ann.done.lock().unwrap(), ["unload", "finish"]);
     assert_eq!(site.person()["successes_total"], 2);
 }
 
 #[test]
-fn without_his_page_a_person_gets_nothing_and_with_it_he_is_back() {
-    let site = Site::open(Doors::default());
-    site.say("/desk/presence", json!({ "works": true }));
-    wait_for("the person, at work", || (site.person()["mode"] == "AUTOMATIC").then_some(()));
-    // The tablet's battery is dead: nobody asks any more.
-    wait_for("the person, away", || (site.person()["mode"] == "MANUAL").then_some(()));
+fn person_is_available_only_while_page_is_open() {
+    let site = Site::open(PageAccess::default());
+    site.post("/desk/presence", json!({ "works": true }));
+    wait_for("the person to be available", || (site.person()["mode"] == "AUTOMATIC").then_some(()));
+    // Stop sending requests to the tablet's server, as if the tablet's battery were empty.
+    wait_for("the person to be unavailable", || (site.person()["mode"] == "MANUAL").then_some(()));
     assert_eq!(site.person()["state"], "SUSPENDED");
-    wait_for("the person, back at work", || {
-        assert_eq!(site.ask("/desk")["works"], true, "his word is remembered");
+    wait_for("the person to be available again", || {
+        assert_eq!(site.get("/desk")["works"], true, "the page must still show the person as working");
         (site.person()["mode"] == "AUTOMATIC").then_some(())
     });
-    site.say("/desk/presence", json!({ "works": false }));
-    wait_for("the person, busy elsewhere", || {
-        site.ask("/desk");
+    site.post("/desk/presence", json!({ "works": false }));
+    wait_for("the person to be unavailable after ending work", || {
+        site.get("/desk");
         (site.person()["mode"] == "MANUAL").then_some(())
     });
 }
 
 #[test]
-fn a_reload_shows_the_same_and_a_second_word_counts_for_nothing() {
-    let site = Site::open(Doors::default());
+fn task_survives_page_reload_and_invalid_reports_are_refused() {
+    let site = Site::open(PageAccess::default());
     assert!(site.line.kill(&"robot3".parse().unwrap()));
-    site.say("/desk/presence", json!({ "works": true }));
+    site.post("/desk/presence", json!({ "works": true }));
     site.kitchen.order("a");
-    let task = wait_for("something to do", || Some(site.ask("/desk")["task"].clone()).filter(Value::is_object));
+    let task = wait_for("a task to be shown", || Some(site.get("/desk")["task"].clone()).filter(Value::is_object));
     assert_eq!(
         (&task["act"], &task["state"], &task["from"]),
         (&json!("unload"), &json!("WAITING"), &json!("oven1, slot 0"))
     );
-    let again = site.ask("/desk")["task"].clone();
+    let again = site.get("/desk")["task"].clone();
     assert_eq!((&again["task"], &again["att"]), (&task["task"], &task["att"]));
     let word = |word: &str, att: &Value| json!({ "task": task["task"], "att": att, "word": word, "code": "BLOCKED" });
-    // Not begun, not his, not a reason.
-    assert_eq!(site.say("/desk/word", word("done", &task["att"])).0, 409);
-    assert_eq!(site.say("/desk/word", word("start", &json!(99))).0, 409);
-    assert_eq!(site.say("/desk/word", word("start", &task["att"])).0, 200);
-    wait_for("the task under way", || (site.ask("/desk")["task"]["state"] == "RUNNING").then_some(()));
-    assert_eq!(site.say("/desk/word", word("start", &task["att"])).0, 409);
+    // These reports must be refused: the task has not been started, or the attempt number is wrong.
+    assert_eq!(site.post("/desk/word", word("done", &task["att"])).0, 409);
+    assert_eq!(site.post("/desk/word", word("start", &json!(99))).0, 409);
+    assert_eq!(site.post("/desk/word", word("start", &task["att"])).0, 200);
+    wait_for("the task to be running", || (site.get("/desk")["task"]["state"] == "RUNNING").then_some(()));
+    assert_eq!(site.post("/desk/word", word("start", &task["att"])).0, 409);
     let mut wrong = word("failed", &task["att"]);
     wrong["code"] = json!("TIRED");
-    assert_eq!(site.say("/desk/word", wrong).0, 422);
-    assert_eq!(site.say("/desk/word", word("failed", &task["att"])).0, 200);
-    assert_eq!(site.say("/desk/word", word("failed", &task["att"])).0, 409);
-    wait_for("the failure on record", || (site.person()["failures_total"] == 1).then_some(()));
+    assert_eq!(site.post("/desk/word", wrong).0, 422);
+    assert_eq!(site.post("/desk/word", word("failed", &task["att"])).0, 200);
+    assert_eq!(site.post("/desk/word", word("failed", &task["att"])).0, 409);
+    wait_for("the failure to be counted", || (site.person()["failures_total"] == 1).then_some(()));
 }
 
 #[test]
-fn a_tablet_opens_to_its_token_and_its_own_page_alone() {
-    let doors = Doors { names: vec!["tablet.local".to_owned()], token: Some(Doors::digest("a token of this tablet")) };
+fn tablet_refuses_wrong_tokens_and_foreign_origins() {
+    let doors = PageAccess {
+        names: vec!["tablet.local".to_owned()],
+        token: Some(PageAccess::digest("a token of this tablet")),
+    };
     let site = Site::open(doors);
     let send = |change: &dyn Fn(reqwest::RequestBuilder) -> reqwest::RequestBuilder| {
         let request = site.http.post(format!("http://{}/desk/presence", site.tablet)).json(&json!({ "works": true }));
@@ -233,9 +236,9 @@ fn a_tablet_opens_to_its_token_and_its_own_page_alone() {
     assert_eq!(send(&|r| r.bearer_auth("another token")), 401);
     assert_eq!(send(&|r| r.bearer_auth(token).header("origin", "http://elsewhere.example")), 403);
     assert_eq!(send(&|r| r.bearer_auth(token).header("origin", "null")), 403);
-    // A name server elsewhere says that its name is this machine.
+    // DNS rebinding: a foreign host name resolves to this machine.
     assert_eq!(send(&|r| r.bearer_auth(token).header("host", "elsewhere.example")), 421);
-    // A form can be sent from anywhere, and is no JSON.
+    // Any website can submit a form, but a form can't have the content type JSON.
     let form = site.http.post(format!("http://{}/desk/presence", site.tablet)).body("{\"works\":true}");
     let form = form.header("content-type", "text/plain").bearer_auth(token);
     assert_eq!(site.kitchen.block_on(async { form.send().await.unwrap().status().as_u16() }), 422);
@@ -247,10 +250,10 @@ fn a_tablet_opens_to_its_token_and_its_own_page_alone() {
 }
 
 #[test]
-fn a_page_that_others_reach_needs_a_token() {
+fn page_on_non_loopback_address_requires_long_token() {
     let refused = run(brigade(&["human", "--id", "ann", "--listen", "0.0.0.0:0"]));
     assert_eq!(refused.code(), 1);
-    assert!(refused.stderr.contains("name a --token-file"), "{}", refused.stderr);
+    assert!(refused.stderr.contains("add a --token-file"), "{}", refused.stderr);
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let file = std::env::temp_dir().join(format!(
         "brigade-short-{}-{}",

@@ -1,6 +1,5 @@
-//! Bad input, against real controller processes: each gets a clear, typed answer, changes nothing, and the process lives on.
-//!
-//! HTTP and MQTT here; what a process refuses to start with is in tests/start.rs.
+//! Sends bad input to real controller processes over HTTP and MQTT. Bad requests must be refused with a specific problem type, bad input must
+//! change nothing, and the process must keep running. tests/start.rs covers invalid configurations.
 
 #[path = "support/process.rs"]
 mod process;
@@ -13,40 +12,42 @@ use brigade::mqtt::{Client, Event, Options, Publication, Qos};
 use process::{Kitchen, wait_for};
 use serde_json::json;
 
-/// A client of the broker that says whatever it likes.
-struct Stranger(Client);
+/// An MQTT client that publishes arbitrary messages.
+struct TestClient(Client);
 
-impl Stranger {
+impl TestClient {
     fn at(kitchen: &Kitchen, name: &str) -> Self {
-        kitchen.block_on(async { Self(Client::connect(Options::new(&kitchen.node.broker, name)).expect("an address")) })
+        kitchen.block_on(async {
+            Self(Client::connect(Options::new(&kitchen.node.broker, name)).expect("the URL is valid"))
+        })
     }
 
-    /// Says it, and waits until the broker has it.
-    fn say(&self, kitchen: &Kitchen, topic: &str, payload: impl Into<Vec<u8>>) {
+    /// Publishes a message, and waits until the broker has acknowledged it.
+    fn send(&self, kitchen: &Kitchen, topic: &str, payload: impl Into<Vec<u8>>) {
         self.publish(kitchen, topic, payload.into(), false);
     }
 
     fn publish(&self, kitchen: &Kitchen, topic: &str, payload: Vec<u8>, retained: bool) {
         let topic = format!("brigade/v1/{topic}");
         let publication = Publication::new(topic, payload, Qos::AtLeastOnce).retained(retained);
-        // A broker may refuse what is too large: that is an answer too.
+        // A broker may also refuse a message that is too large.
         let _ = kitchen.block_on(self.0.publisher.publish_acknowledged(publication));
     }
 }
 
-/// The built-in line has so many devices.
+/// Number of devices in the built-in line.
 const DEVICES: usize = 11;
 
-/// Topics of the kitchen that a broker has kept for a newcomer, until it has had the state of every device.
-fn kept_by_the_broker(kitchen: &Kitchen) -> Vec<String> {
+/// Returns the topics of the retained messages for this kitchen. Waits until there is a retained state for each device.
+fn retained_topics(kitchen: &Kitchen) -> Vec<String> {
     let subscriptions = ["brigade/v1/k1/+/cmd", "brigade/v1/k1/+/state"].map(|t| (t.to_owned(), Qos::AtLeastOnce));
     let options = Options { subscriptions: subscriptions.into(), ..Options::new(&kitchen.node.broker, "newcomer") };
     let limit = Instant::now() + Duration::from_secs(20);
     kitchen.block_on(async {
-        let mut client = Client::connect(options).expect("an address");
+        let mut client = Client::connect(options).expect("the URL is valid");
         let mut kept = Vec::new();
         while kept.iter().filter(|topic: &&String| topic.ends_with("/state")).count() < DEVICES {
-            assert!(Instant::now() < limit, "the broker keeps {kept:?}");
+            assert!(Instant::now() < limit, "timed out; retained messages so far: {kept:?}");
             if let Some(Event::Message(message)) = client.events.next().await
                 && message.is_retained()
             {
@@ -58,16 +59,16 @@ fn kept_by_the_broker(kitchen: &Kitchen) -> Vec<String> {
 }
 
 #[test]
-fn no_instruction_is_kept_by_the_broker_for_whoever_comes() {
+fn instructions_are_never_retained() {
     let kitchen = Kitchen::open().with_devices();
     kitchen.order("t1");
     kitchen.wait_until_ready("t1");
-    let kept = kept_by_the_broker(&kitchen);
-    assert!(kept.iter().all(|topic| topic.ends_with("/state")), "a later controller must not find {kept:?}");
+    let kept = retained_topics(&kitchen);
+    assert!(kept.iter().all(|topic| topic.ends_with("/state")), "unexpected retained messages: {kept:?}");
 }
 
 #[test]
-fn each_bad_request_has_its_own_problem_and_changes_nothing() {
+fn bad_requests_get_specific_problem_types_and_change_nothing() {
     let mut kitchen = Kitchen::open();
     kitchen.order("t1");
     let before = kitchen.state();
@@ -94,7 +95,7 @@ fn each_bad_request_has_its_own_problem_and_changes_nothing() {
 }
 
 #[test]
-fn a_body_of_ten_megabytes_is_refused_and_not_kept() {
+fn ten_megabyte_request_body_is_refused() {
     let mut kitchen = Kitchen::open();
     let before = kitchen.state();
     for _ in 0..5 {
@@ -112,7 +113,7 @@ fn facts(kind: &str, lanes: serde_json::Value, max_ms: u64) -> Vec<u8> {
         "oven" => vec![action("bake")],
         _ => vec![action("prep"), action("load"), action("discard")],
     };
-    // Out of its range only together with the rest: the largest span of an action is more than orphan_ms may be.
+    // The limit for `orphan_ms` is lower than the one for `max_ms`. Keep `orphan_ms` valid if `max_ms` is valid.
     let orphan_ms = if max_ms > SPAN_MS_MAX { max_ms } else { max_ms.min(600_000) };
     let facts = json!({
         "v": 1, "kind": kind, "fw": "1", "proto": 1, "lanes": lanes, "actions": actions, "hb_ms": 1_000, "orphan_ms": orphan_ms,
@@ -121,21 +122,21 @@ fn facts(kind: &str, lanes: serde_json::Value, max_ms: u64) -> Vec<u8> {
 }
 
 #[test]
-fn a_device_that_lies_about_its_kind_stays_what_it_was() {
+fn device_cannot_change_its_kind() {
     let mut kitchen = Kitchen::open();
-    let liar = Stranger::at(&kitchen, "liar");
-    liar.say(&kitchen, "k1/liar/facts", facts("oven", json!([0]), 1_000));
+    let client = TestClient::at(&kitchen, "liar");
+    client.send(&kitchen, "k1/liar/facts", facts("oven", json!([0]), 1_000));
     let kind = |kitchen: &Kitchen| Some(kitchen.devices().first()?["kind"].as_str()?.to_owned());
-    let first = wait_for("the device", || kind(&kitchen));
-    liar.say(&kitchen, "k1/liar/facts", facts("robot.before_oven", json!([0]), 1_000));
-    wait_for("a payload that is refused", || (kitchen.payloads_refused() > 0).then_some(()));
+    let first = wait_for("the device to appear", || kind(&kitchen));
+    client.send(&kitchen, "k1/liar/facts", facts("robot.before_oven", json!([0]), 1_000));
+    wait_for("a payload to be refused", || (kitchen.payloads_refused() > 0).then_some(()));
     assert_eq!((kind(&kitchen), kitchen.devices().len()), (Some(first), 1));
     let log = kitchen.log_text();
-    assert!(log.contains("What a device says was refused") && log.contains("liar"), "{log}");
+    assert!(log.contains("Rejected a device's report") && log.contains("liar"), "{log}");
     kitchen.assert_well();
 }
 
-/// Each is refused when a device says it, whatever the leaf.
+/// Returns payloads that are invalid for every topic.
 fn junk() -> Vec<Vec<u8>> {
     vec![
         b"not JSON".to_vec(),
@@ -151,21 +152,21 @@ fn junk() -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn foreign_payloads_are_counted_and_nothing_else() {
+fn invalid_payloads_are_counted_and_change_nothing() {
     for broker in AnyBroker::all() {
         let mut kitchen = Kitchen::open_at(Some(broker.url()));
-        let stranger = Stranger::at(&kitchen, "stranger");
+        let client = TestClient::at(&kitchen, "stranger");
         let before = kitchen.state();
         for leaf in ["state", "hb", "facts", "conn", "obs"] {
             for payload in junk() {
-                stranger.say(&kitchen, &format!("k1/oven1/{leaf}"), payload);
+                client.send(&kitchen, &format!("k1/oven1/{leaf}"), payload);
             }
         }
         for topic in ["k2/oven1/state", "k1/oven1/coffee", "k1/ctl/leader", "k1/all/cmd", "k1/oven1/state/more"] {
-            stranger.say(&kitchen, topic, "not JSON");
+            client.send(&kitchen, topic, "not JSON");
         }
-        // A broker may keep what is larger than a controller reads: the last of each leaf is left out.
-        wait_for("40 payloads that are refused", || (kitchen.payloads_refused() >= 40).then_some(()));
+        // The broker is allowed to drop payloads that are too large for the controller, so the last payload for each topic might never arrive.
+        wait_for("40 payloads to be refused", || (kitchen.payloads_refused() >= 40).then_some(()));
         assert_eq!((kitchen.state(), kitchen.devices().len()), (before, 0), "{}", broker.name());
         kitchen.order("t1");
         kitchen.assert_well();
@@ -173,13 +174,13 @@ fn foreign_payloads_are_counted_and_nothing_else() {
 }
 
 #[test]
-fn a_retained_payload_that_is_too_large_does_not_keep_the_kitchen_from_its_broker() {
+fn oversized_retained_payloads_do_not_stop_kitchen() {
     for broker in AnyBroker::all() {
         let kitchen = Kitchen::open_at(Some(broker.url()));
-        let stranger = Stranger::at(&kitchen, "stranger");
+        let client = TestClient::at(&kitchen, "stranger");
         for (device, bytes) in [("big1", 17_000), ("big2", 60_000), ("big3", 100_000), ("big4", 250_000)] {
-            stranger.publish(&kitchen, &format!("k1/{device}/state"), vec![b'x'; bytes], true);
-            stranger.publish(&kitchen, &format!("k1/{device}/hb"), vec![b'x'; bytes], true);
+            client.publish(&kitchen, &format!("k1/{device}/state"), vec![b'x'; bytes], true);
+            client.publish(&kitchen, &format!("k1/{device}/hb"), vec![b'x'; bytes], true);
         }
         let mut kitchen = kitchen.with_devices();
         kitchen.order("t1");
@@ -189,35 +190,35 @@ fn a_retained_payload_that_is_too_large_does_not_keep_the_kitchen_from_its_broke
 }
 
 #[test]
-fn ten_thousand_junk_messages_do_not_stop_the_kitchen() {
-    let broker = Mosquitto::start().expect("make test installs mosquitto");
+fn ten_thousand_junk_messages_do_not_stop_kitchen() {
+    let broker = Mosquitto::start().expect("mosquitto is installed by `make test`");
     let mut kitchen = Kitchen::open_at(Some(broker.url())).with_devices();
-    let stranger = Stranger::at(&kitchen, "stranger");
+    let client = TestClient::at(&kitchen, "stranger");
     let (leaves, mut slowest) = (["state", "hb", "facts", "conn", "obs"], Duration::ZERO);
     for round in 0..20 {
         for n in 0..500 {
             let topic = format!("brigade/v1/k1/junk{n}/{}", leaves[n % 5]);
             let junk = Publication::new(topic, "junk", Qos::AtMostOnce);
-            kitchen.block_on(stranger.0.publisher.publish_when_room(junk)).expect("the broker takes it");
+            kitchen.block_on(client.0.publisher.publish_when_room(junk)).expect("the broker accepts the message");
         }
         let asked = Instant::now();
         kitchen.order(&format!("t{round}"));
         slowest = slowest.max(asked.elapsed());
     }
     assert!(slowest < Duration::from_secs(2), "an order took {slowest:?}");
-    wait_for("10,000 payloads that are refused", || (kitchen.payloads_refused() >= 10_000).then_some(()));
+    wait_for("10,000 payloads to be refused", || (kitchen.payloads_refused() >= 10_000).then_some(()));
     (0..20).for_each(|round| kitchen.wait_until_ready(&format!("t{round}")));
-    assert_eq!(kitchen.devices().len(), 11, "no stranger became a device");
+    assert_eq!(kitchen.devices().len(), 11, "junk messages must not create devices");
     kitchen.assert_well();
 }
 
 #[test]
-fn figures_at_the_end_of_their_range_do_not_stop_the_kitchen() {
+fn extreme_numbers_do_not_stop_kitchen() {
     let mut kitchen = Kitchen::open().with_devices();
     for other in ["robot1", "robot2"] {
         assert_eq!(kitchen.post(&format!("/v1/devices/{other}/drain"), "{}").status, 200);
     }
-    let robot = Stranger::at(&kitchen, "extreme");
+    let robot = TestClient::at(&kitchen, "extreme");
     let boot = "00ab54a98ceb1f0a";
     let epoch = kitchen.get("/v1/cluster").body["tenure"]["epoch"].as_u64().expect("a node is in charge");
     let state = |rev: u64, epoch: u64| {
@@ -228,37 +229,37 @@ fn figures_at_the_end_of_their_range_do_not_stop_the_kitchen() {
         state.to_string()
     };
     let beat = |s: u64, rev: u64| json!({ "b": boot, "s": s, "r": rev, "up": u64::MAX }).to_string();
-    robot.say(&kitchen, "k1/extreme/conn", json!({ "v": 1, "boot": boot, "n": u64::MAX, "st": "ONLINE" }).to_string());
-    robot.say(&kitchen, "k1/extreme/facts", facts("robot.before_oven", json!([0, 255]), u64::MAX));
-    robot.say(&kitchen, "k1/extreme/hb", beat(0, 1));
+    robot.send(&kitchen, "k1/extreme/conn", json!({ "v": 1, "boot": boot, "n": u64::MAX, "st": "ONLINE" }).to_string());
+    robot.send(&kitchen, "k1/extreme/facts", facts("robot.before_oven", json!([0, 255]), u64::MAX));
+    robot.send(&kitchen, "k1/extreme/hb", beat(0, 1));
     wait_for("the facts to be refused", || {
         let refused = kitchen.get("/v1/cluster").body["tenure"]["payloads_refused"].as_u64();
         refused.is_some_and(|n| n > 0).then_some(())
     });
-    assert_eq!(kitchen.get("/v1/devices/extreme").status, 404, "who can't be planned with is not taken in");
-    robot.say(&kitchen, "k1/extreme/facts", facts("robot.before_oven", json!([0, 255]), SPAN_MS_MAX));
-    wait_for("the robot", || (kitchen.get("/v1/devices/extreme").status == 200).then_some(()));
-    robot.say(&kitchen, "k1/extreme/state", state(1, epoch));
+    assert_eq!(kitchen.get("/v1/devices/extreme").status, 404, "a device with invalid facts must not be registered");
+    robot.send(&kitchen, "k1/extreme/facts", facts("robot.before_oven", json!([0, 255]), SPAN_MS_MAX));
+    wait_for("the robot to appear", || (kitchen.get("/v1/devices/extreme").status == 200).then_some(()));
+    robot.send(&kitchen, "k1/extreme/state", state(1, epoch));
     kitchen.order("t1");
     for n in 0..10 {
-        robot.say(&kitchen, "k1/extreme/hb", beat(n, 1));
-        robot.say(&kitchen, "k1/extreme/state", state(2 + n, epoch));
+        robot.send(&kitchen, "k1/extreme/hb", beat(n, 1));
+        robot.send(&kitchen, "k1/extreme/state", state(2 + n, epoch));
     }
     let mut beats = 10;
-    wait_for("an attempt on the robot", || {
+    wait_for("the robot to get a task", || {
         beats += 1;
-        robot.say(&kitchen, "k1/extreme/hb", beat(beats, 11));
+        robot.send(&kitchen, "k1/extreme/hb", beat(beats, 11));
         let device = kitchen.get("/v1/devices/extreme").body;
         let has_work = |l: &serde_json::Value| l["attempts"].as_array().is_some_and(|a| !a.is_empty());
         let works = device["lanes"].as_array().is_some_and(|lanes| lanes.iter().any(has_work));
-        assert!(beats < 400 || works, "it never gets work: {device}; {}", kitchen.get("/v1/orders/t1").body);
+        assert!(beats < 400 || works, "the robot gets no tasks: {device}; {}", kitchen.get("/v1/orders/t1").body);
         works.then_some(())
     });
-    robot.say(&kitchen, "k1/extreme/state", state(u64::MAX, u64::MAX));
-    robot.say(&kitchen, "k1/extreme/hb", beat(u64::MAX, u64::MAX));
-    robot.say(&kitchen, "k1/extreme/facts", facts("robot.before_oven", json!([]), 0));
+    robot.send(&kitchen, "k1/extreme/state", state(u64::MAX, u64::MAX));
+    robot.send(&kitchen, "k1/extreme/hb", beat(u64::MAX, u64::MAX));
+    robot.send(&kitchen, "k1/extreme/facts", facts("robot.before_oven", json!([]), 0));
     let seen = u64::MAX.to_string();
-    wait_for("a question about the epoch", || {
+    wait_for("an incident about the epoch", || {
         kitchen.get("/v1/incidents").body.to_string().contains(&seen).then_some(())
     });
     kitchen.order("t2");

@@ -1,10 +1,10 @@
-//! Holds what the compiler can't: which crate may use which outside library, and that the state machine stays deterministic.
-//! The layers themselves are the dependencies between the crates: see docs/ARCHITECTURE.md.
+//! Tests architecture rules that the compiler can't enforce: certain external libraries may be used only by the listed packages, and the state
+//! machine must be deterministic. The layers themselves are enforced by the dependencies between the crates (docs/develop/architecture.md).
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Library, and the only manifests that may name it.
+/// External libraries, and the only packages that may depend on them.
 const LIBRARIES: &[(&str, &[&str])] = &[
     ("openraft", &["crates/replica"]),
     ("rocksdb", &["crates/replica"]),
@@ -14,19 +14,20 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("sqlx", &["crates/backend"]),
     ("rustls", &["crates/net"]),
     ("rcgen", &["crates/net"]),
-    ("hyper", &["crates/web"]),
+    ("hyper", &["crates/web", "tools/bench"]),
+    ("plotters", &["tools/bench"]),
     ("ratatui", &["."]),
-    ("flate2", &["."]),
+    ("flate2", &[".", "tools/simulation"]),
 ];
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Every Rust file below a folder.
+/// Collects all Rust files in a directory tree.
 fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(dir).expect("the folder can be read") {
-        let path = entry.expect("the folder can be read").path();
+    for entry in fs::read_dir(dir).expect("the directory is readable") {
+        let path = entry.expect("the directory is readable").path();
         if path.is_dir() {
             sources(&path, found);
         } else if path.extension().is_some_and(|e| e == "rs") {
@@ -35,10 +36,14 @@ fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
-/// Every package of the workspace: its folder and its manifest.
+/// Returns the directory and manifest of every package.
 fn packages() -> Vec<(String, String)> {
-    let crates = fs::read_dir(root().join("crates")).expect("crates/ can be read");
-    let names = crates.map(|entry| format!("crates/{}", entry.expect("it can be read").file_name().to_string_lossy()));
+    let names = ["crates", "tools"].into_iter().flat_map(|folder| {
+        let entries = fs::read_dir(root().join(folder)).expect("the folder is readable");
+        entries.map(move |entry| {
+            format!("{folder}/{}", entry.expect("the folder is readable").file_name().to_string_lossy())
+        })
+    });
     let manifest = |folder: String| {
         let text = fs::read_to_string(root().join(&folder).join("Cargo.toml")).expect("a package has a manifest");
         (folder, text)
@@ -47,30 +52,35 @@ fn packages() -> Vec<(String, String)> {
 }
 
 #[test]
-fn outside_library_is_used_by_one_crate_only() {
+fn external_libraries_are_used_only_by_listed_packages() {
     for (folder, manifest) in packages() {
         for (library, places) in LIBRARIES {
-            let is_used = manifest.lines().any(|line| line.starts_with(&format!("{library}.workspace")));
-            assert!(!is_used || places.contains(&folder.as_str()), "{folder} uses {library}; only {places:?} may");
+            let is_dependency =
+                |line: &str| line.split(['.', ' ']).next() == Some(*library) && line.contains("workspace");
+            let is_used = manifest.lines().any(is_dependency);
+            assert!(
+                !is_used || places.contains(&folder.as_str()),
+                "{folder} depends on {library}, which only {places:?} may use"
+            );
         }
     }
 }
 
-/// A client that is made elsewhere would trust the wrong certificates, or panic for want of cryptography.
+/// An HTTP client created without the dialer could trust the wrong certificates, or panic because no cryptography provider is installed.
 #[test]
-fn http_clients_are_made_by_the_dialer_only() {
+fn only_dialer_creates_http_clients() {
     let mut paths = Vec::new();
     ["src", "crates", "tests", "benches"].iter().for_each(|dir| sources(&root().join(dir), &mut paths));
     for path in paths.iter().filter(|path| !path.ends_with("tls/dialer.rs") && !path.ends_with("tests/layers.rs")) {
-        let text = fs::read_to_string(path).expect("a source file can be read");
-        for made in ["reqwest::Client::new(", "reqwest::Client::builder(", "reqwest::get("] {
-            assert!(!text.contains(made), "{} has {made}…): use tls::Dialer", path.display());
+        let text = fs::read_to_string(path).expect("the source file is readable");
+        for call in ["reqwest::Client::new(", "reqwest::Client::builder(", "reqwest::get("] {
+            assert!(!text.contains(call), "{} contains `{call}…)`; use tls::Dialer instead", path.display());
         }
     }
 }
 
 #[test]
-fn kitchen_uses_no_clock_no_randomness_and_no_float() {
+fn state_machine_does_not_use_clocks_randomness_or_floats() {
     let banned = [
         "SystemTime",
         "Instant",
@@ -88,28 +98,28 @@ fn kitchen_uses_no_clock_no_randomness_and_no_float() {
     let mut paths = Vec::new();
     ["crates/kitchen/src", "crates/types/src"].iter().for_each(|dir| sources(&root().join(dir), &mut paths));
     for path in paths {
-        let text = fs::read_to_string(&path).expect("a source file can be read");
+        let text = fs::read_to_string(&path).expect("the source file is readable");
         let code: Vec<&str> = text.lines().filter(|l| !l.trim_start().starts_with("//")).collect();
         let found = banned.iter().find(|word| code.iter().any(|line| line.contains(**word)));
-        assert_eq!(found, None, "{} must stay deterministic", path.display());
+        assert_eq!(found, None, "{} must be deterministic", path.display());
     }
 }
 
 #[test]
-fn readme_and_lib_rs_name_the_places_to_start_reading() {
-    let signposts = [
+fn readme_and_crate_docs_refer_to_existing_entry_points() {
+    let entry_points = [
         ("crates/kitchen/src/orders/pizza.rs", "pub fn advance"),
         ("crates/controller/src/leader/dispatch.rs", "pub fn due"),
         ("crates/controller/src/leader/tenure.rs", "pub async fn take_charge"),
     ];
     for page in ["README.md", "src/lib.rs"] {
         let text = fs::read_to_string(root().join(page)).expect("the page exists");
-        for (file, _) in signposts {
-            assert!(text.contains(file), "{page} does not name {file}");
+        for (file, _) in entry_points {
+            assert!(text.contains(file), "{page} does not mention {file}");
         }
     }
-    for (file, item) in signposts {
+    for (file, item) in entry_points {
         let text = fs::read_to_string(root().join(file)).unwrap_or_default();
-        assert!(text.contains(item), "{file} lacks {item}");
+        assert!(text.contains(item), "{file} does not contain `{item}`");
     }
 }

@@ -1,4 +1,5 @@
-//! Kitchens of several real controllers whose members die, are replaced, witness, and are worked on, with devices that cook meanwhile.
+//! Tests kitchens with several real controller processes: while orders are being made, nodes fail, are replaced or are in maintenance. Some
+//! kitchens have a witness.
 
 #[path = "support/process.rs"]
 mod process;
@@ -10,18 +11,18 @@ use std::time::{Duration, Instant};
 use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
 
-/// Where a node is reached.
+/// The addresses of a node.
 #[derive(Clone)]
-struct Place {
+struct Addresses {
     peer: String,
     api: String,
 }
 
-/// A kitchen: a broker and devices apart, and controllers that can be killed and started again.
+/// A kitchen whose controllers can be killed and restarted. The broker and the devices run in their own processes.
 struct Site {
     dir: tempfile::TempDir,
     broker: String,
-    places: BTreeMap<u64, Place>,
+    addresses: BTreeMap<u64, Addresses>,
     witness: Option<u64>,
     controllers: BTreeMap<u64, Process>,
     others: Vec<Process>,
@@ -30,35 +31,39 @@ struct Site {
 }
 
 impl Site {
-    /// These nodes found it; the devices are there when this returns.
+    /// Starts a kitchen with the given number of nodes, and waits until it is NORMAL.
     fn open(nodes: u64, witness: Option<u64>) -> Self {
-        let dir = tempfile::tempdir().expect("a temporary folder");
-        let place = |n| (n, Place { peer: free_address(), api: free_address() });
+        let dir = tempfile::tempdir().expect("a temporary directory can be created");
+        let own_addresses = |n| (n, Addresses { peer: free_address(), api: free_address() });
         let address = free_address();
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let mut site = Self {
             broker: format!("mqtt://{address}"),
-            places: (1..=nodes).map(place).collect(),
+            addresses: (1..=nodes).map(own_addresses).collect(),
             witness,
             controllers: BTreeMap::new(),
             others: Vec::new(),
-            http: brigade::tls::Dialer::plain().http().timeout(Duration::from_secs(10)).build().expect("a client"),
-            runtime: runtime.expect("a runtime"),
+            http: brigade::tls::Dialer::plain()
+                .http()
+                .timeout(Duration::from_secs(10))
+                .build()
+                .expect("the HTTP client can be built"),
+            runtime: runtime.expect("the runtime can be created"),
             dir,
         };
-        site.other(&["broker", "--listen", &address], "broker.log");
-        let members: Vec<u64> = site.places.keys().copied().collect();
+        site.start_other(&["broker", "--listen", &address], "broker.log");
+        let members: Vec<u64> = site.addresses.keys().copied().collect();
         members.iter().for_each(|n| site.start(*n, &members));
         let broker = site.broker.clone();
-        site.other(&["device", "--kitchen", "k1", "--broker", &broker, "--speed-pct", "6000"], "devices.log");
-        wait_for("a kitchen that is NORMAL", || {
+        site.start_other(&["device", "--kitchen", "k1", "--broker", &broker, "--speed-pct", "6000"], "devices.log");
+        wait_for("the kitchen to be NORMAL", || {
             let at = site.in_charge()?;
             (site.get(at, "/v1/kitchen")["state"] == "NORMAL").then_some(())
         });
         site
     }
 
-    fn other(&mut self, args: &[&str], log: &str) {
+    fn start_other(&mut self, args: &[&str], log: &str) {
         self.others.push(Process::start(brigade(args), &self.dir.path().join(log)));
     }
 
@@ -66,10 +71,10 @@ impl Site {
         self.dir.path().join(format!("data{node}"))
     }
 
-    /// Starts a node whose file names these.
+    /// Starts a node. Its configuration lists the nodes in `named`.
     fn start(&mut self, node: u64, named: &[u64]) {
         let entry = |n: &u64| {
-            let (Place { peer, api }, witness) = (&self.places[n], self.witness == Some(*n));
+            let (Addresses { peer, api }, witness) = (&self.addresses[n], self.witness == Some(*n));
             format!("{{ id = {n}, peer = {peer:?}, api = {api:?}, witness = {witness} }}")
         };
         let nodes = named.iter().map(entry).collect::<Vec<_>>().join(", ");
@@ -80,28 +85,28 @@ impl Site {
             self.broker,
         );
         let config = self.dir.path().join(format!("node{node}.toml"));
-        std::fs::write(&config, text).expect("the folder can be written");
+        std::fs::write(&config, text).expect("the directory is writable");
         let log = self.dir.path().join(format!("node{node}.log"));
         let process = Process::start(brigade(&["controller", "--config", &config.to_string_lossy()]), &log);
         self.controllers.insert(node, process);
     }
 
-    /// SIGKILL.
+    /// Kills a controller (SIGKILL).
     fn kill(&mut self, node: u64) {
-        self.controllers.remove(&node).expect("it runs").kill();
+        self.controllers.remove(&node).expect("the controller is running").kill();
     }
 
-    /// What a node answers; null if it does not.
+    /// Returns a node's response, or null if there is none.
     fn get(&self, node: u64, path: &str) -> Value {
         self.runtime
             .block_on(async {
-                let answer = self.http.get(format!("http://{}{path}", self.places[&node].api)).send().await.ok()?;
+                let answer = self.http.get(format!("http://{}{path}", self.addresses[&node].api)).send().await.ok()?;
                 answer.json().await.ok()
             })
             .unwrap_or_default()
     }
 
-    /// The node that is in charge, by its own word.
+    /// Returns the node that reports that it is in charge.
     fn in_charge(&self) -> Option<u64> {
         let says = |node: &u64| {
             let cluster = self.get(*node, "/v1/cluster");
@@ -111,7 +116,7 @@ impl Site {
     }
 
     fn apis(&self) -> String {
-        let runs = self.controllers.keys().map(|node| format!("http://{}", self.places[node].api));
+        let runs = self.controllers.keys().map(|node| format!("http://{}", self.addresses[node].api));
         runs.collect::<Vec<_>>().join(",")
     }
 
@@ -125,82 +130,94 @@ impl Site {
         ended.stdout
     }
 
-    /// Asks any node to take an order, until one has.
+    /// Places an order. Retries until a node accepts it.
     fn order(&self, id: &str) {
         let body = json!({ "items": ["margherita"] }).to_string();
-        wait_for(&format!("order {id}, accepted"), || {
+        wait_for(&format!("order {id} to be accepted"), || {
             let node = self.controllers.keys().next_back()?;
-            let request = self.http.put(format!("http://{}/v1/orders/{id}", self.places[node].api));
+            let request = self.http.put(format!("http://{}/v1/orders/{id}", self.addresses[node].api));
             let request = request.header("content-type", "application/json").body(body.clone());
             let answer = self.runtime.block_on(async { request.send().await }).ok()?;
             answer.status().is_success().then_some(())
         });
     }
 
-    fn ready(&self, ids: &[String]) {
+    /// Waits until the given orders are READY.
+    fn wait_until_ready(&self, ids: &[String]) {
         for id in ids {
-            wait_for(&format!("order {id}, READY"), || {
+            wait_for(&format!("order {id} to be READY"), || {
                 let status = self.get(*self.controllers.keys().next()?, &format!("/v1/orders/{id}"))["status"].clone();
-                assert!(status != "FAILED" && status != "CANCELLED", "order {id} ended {status}");
+                assert!(status != "FAILED" && status != "CANCELLED", "order {id} is {status}");
                 (status == "READY").then_some(())
             });
         }
     }
 
-    /// Places orders and waits until they are ready.
+    /// Places three orders, and waits until they are READY.
     fn cook(&self, name: &str) {
         let ids: Vec<String> = (1..=3).map(|n| format!("{name}-{n}")).collect();
         ids.iter().for_each(|id| self.order(id));
-        self.ready(&ids);
+        self.wait_until_ready(&ids);
     }
 }
 
 #[test]
-fn two_kitchen_nodes_and_a_witness_survive_the_loss_of_any_one() {
+fn kitchen_with_witness_tolerates_loss_of_any_node() {
     let mut site = Site::open(3, Some(3));
-    let first = site.in_charge().expect("a kitchen that is NORMAL has one");
-    assert!(first < 3, "a witness is in charge");
+    let first = site.in_charge().expect("a node is in charge of a NORMAL kitchen");
+    assert!(first < 3, "the witness must not be in charge");
     let ids: Vec<String> = (1..=6).map(|n| format!("load-{n}")).collect();
     ids.iter().for_each(|id| site.order(id));
     site.kill(first);
     let killed = Instant::now();
-    let second = wait_for("another one in charge", || site.in_charge());
-    println!("the one in charge was killed; another was in charge {} ms later", killed.elapsed().as_millis());
+    let second = wait_for("another node to take charge", || site.in_charge());
+    println!("killed the node in charge; the other one took charge {} ms later", killed.elapsed().as_millis());
     assert_eq!(second, 3 - first);
-    site.ready(&ids);
+    site.wait_until_ready(&ids);
     let witness = site.get(3, "/v1/cluster");
     assert_eq!(witness["tenure"]["tenures"], 0, "{witness}");
-    assert_eq!(witness["tenure"]["brokers"], json!([]), "a witness speaks to no broker");
+    assert_eq!(witness["tenure"]["brokers"], json!([]), "the witness must not connect to a broker");
     site.start(first, &[1, 2, 3]);
-    wait_for("three that answer", || (site.get(second, "/v1/cluster")["tolerates"] == 1).then_some(()));
+    wait_for("all three nodes to respond", || (site.get(second, "/v1/cluster")["tolerates"] == 1).then_some(()));
     let shown = site.ctl_done(&["cluster", "status"]);
     assert!(shown.contains("(witness)"), "{shown}");
     site.kill(3);
     site.cook("without-witness");
     site.start(3, &[1, 2, 3]);
-    wait_for("three that answer", || (site.get(second, "/v1/cluster")["tolerates"] == 1).then_some(()));
+    wait_for("all three nodes to respond", || (site.get(second, "/v1/cluster")["tolerates"] == 1).then_some(()));
     site.kill(second);
-    assert_eq!(wait_for("the first one in charge again", || site.in_charge()), first);
+    assert_eq!(wait_for("the first node to take charge again", || site.in_charge()), first);
     site.cook("last");
 }
 
 #[test]
-fn a_wiped_node_is_replaced_by_one_command_that_may_be_killed() {
+fn wiped_node_can_be_replaced_after_killing_replace_command() {
     let mut site = Site::open(3, None);
     site.cook("before");
-    let leader = site.in_charge().expect("a kitchen that is NORMAL has one");
+    let leader = site.in_charge().expect("a node is in charge of a NORMAL kitchen");
     let lost = if leader == 3 { 2 } else { 3 };
     site.kill(lost);
-    std::fs::remove_dir_all(site.data_dir(lost)).expect("it can be removed");
-    // The same machine, under a new number.
-    let place = Place { peer: free_address(), api: site.places[&lost].api.clone() };
-    site.places.insert(4, place.clone());
+    std::fs::remove_dir_all(site.data_dir(lost)).expect("the data directory can be removed");
+    // The new node runs on the same machine, with a new node ID.
+    let own_addresses = Addresses { peer: free_address(), api: site.addresses[&lost].api.clone() };
+    site.addresses.insert(4, own_addresses.clone());
     let (old, apis) = (lost.to_string(), site.apis());
-    let args = ["cluster", "replace", "--node", &old, "--with", "4", "--peer", &place.peer, "--node-api", &place.api];
+    let args = [
+        "cluster",
+        "replace",
+        "--node",
+        &old,
+        "--with",
+        "4",
+        "--peer",
+        &own_addresses.peer,
+        "--node-api",
+        &own_addresses.api,
+    ];
     let mut killed =
         Process::start(brigade(&[&["ctl", "--api", &apis], &args[..]].concat()), &site.dir.path().join("ctl.log"));
     let learns = |site: &Site| site.get(leader, "/v1/cluster")["members"].as_array().is_some_and(|m| m.len() == 4);
-    wait_for("a newcomer that learns", || learns(&site).then_some(()));
+    wait_for("the new node to be added as a learner", || learns(&site).then_some(()));
     killed.kill();
     let named: Vec<u64> = (1..=4).filter(|n| *n != lost).collect();
     site.start(4, &named);
@@ -217,41 +234,41 @@ fn a_wiped_node_is_replaced_by_one_command_that_may_be_killed() {
         .collect();
     assert_eq!(members, named);
     site.cook("after");
-    // It votes: without it one of three would be left.
-    let other = named.into_iter().find(|n| ![leader, 4].contains(n)).expect("a third");
+    // Of the three voters, only the leader and the new node remain. They have a majority only if the new node votes.
+    let other = named.into_iter().find(|n| ![leader, 4].contains(n)).expect("there is a third node");
     site.kill(other);
     site.cook("with-the-new-one");
-    wait_for("a refusal that names who is missing", || {
-        // Who leads may change on a machine with other work; the other one of the two that are left is to leave.
-        let goes = if site.in_charge()? == 4 { leader } else { 4 };
-        let refused = site.ctl(&["cluster", "leave", "--node", &goes.to_string()]);
+    wait_for("a refusal that lists the missing node", || {
+        // On a busy machine, leadership can change. Of the two remaining nodes, try to remove the one that is not in charge.
+        let removed = if site.in_charge()? == 4 { leader } else { 4 };
+        let refused = site.ctl(&["cluster", "leave", "--node", &removed.to_string()]);
         assert_ne!(refused.code(), 0, "{}", refused.stdout);
         refused.stderr.contains(&format!("[{other}] can't be reached")).then_some(())
     });
 }
 
 #[test]
-fn two_nodes_stop_with_the_first_that_is_lost_and_go_on_when_it_is_back() {
+fn two_node_kitchen_stops_while_one_node_is_down() {
     let mut site = Site::open(2, None);
     let config = site.dir.path().join("node1.toml");
     let checked = run(brigade(&["controller", "--check", "--config", &config.to_string_lossy()]));
-    assert!(checked.stdout.contains("the kitchen stops with the first that is lost"), "{}", checked.stdout);
+    assert!(checked.stdout.contains("if either fails, the kitchen stops"), "{}", checked.stdout);
     site.order("open");
-    let leader = site.in_charge().expect("a kitchen that is NORMAL has one");
+    let leader = site.in_charge().expect("a node is in charge of a NORMAL kitchen");
     assert_eq!(site.get(leader, "/v1/cluster")["tolerates"], 0);
     site.kill(leader);
     let left = 3 - leader;
-    wait_for("a node that says so", || (site.get(left, "/readyz")["ready"] == false).then_some(()));
+    wait_for("the remaining node to become unready", || (site.get(left, "/readyz")["ready"] == false).then_some(()));
     let refused = site.ctl(&["orders", "place", "--recipe", "margherita"]);
     assert_ne!(refused.code(), 0, "{}", refused.stdout);
     assert_eq!(site.in_charge(), None);
     site.start(leader, &[1, 2]);
-    site.ready(&["open".to_owned()]);
+    site.wait_until_ready(&["open".to_owned()]);
     site.cook("after");
 }
 
 #[test]
-fn a_kitchen_that_drains_takes_no_more_and_tells_when_it_is_done() {
+fn drained_kitchen_finishes_open_orders_and_refuses_new_ones() {
     let site = Site::open(1, None);
     let ids: Vec<String> = (1..=3).map(|n| format!("open-{n}")).collect();
     ids.iter().for_each(|id| site.order(id));
@@ -264,21 +281,21 @@ fn a_kitchen_that_drains_takes_no_more_and_tells_when_it_is_done() {
     assert_eq!(refused.code(), 1, "{}", refused.stdout);
     assert!(refused.stderr.contains("takes no new orders"), "{}", refused.stderr);
     assert!(site.ctl_done(&["status"]).contains("DRAINING"));
-    assert!(site.ctl_done(&["undrain"]).contains("it takes orders"));
+    assert!(site.ctl_done(&["undrain"]).contains("accepts orders"));
     site.cook("after");
 }
 
 #[test]
-fn a_node_in_maintenance_is_not_in_charge_until_it_is_over() {
+fn node_in_maintenance_is_never_in_charge() {
     let mut site = Site::open(3, None);
-    let first = site.in_charge().expect("a kitchen that is NORMAL has one");
+    let first = site.in_charge().expect("a node is in charge of a NORMAL kitchen");
     let (node, nodes) = (first.to_string(), [1, 2, 3]);
     site.ctl_done(&["cluster", "maintenance", "--node", &node, "on"]);
-    let second = wait_for("another one in charge", || site.in_charge().filter(|now| *now != first));
+    let second = wait_for("another node to take charge", || site.in_charge().filter(|now| *now != first));
     site.kill(first);
     site.start(first, &nodes);
     site.cook("meanwhile");
-    wait_for("the word of it", || {
+    wait_for("the maintenance to be shown", || {
         let shown = site.ctl_done(&["cluster", "status"]);
         shown.contains("(maintenance)").then_some(())
     });
@@ -288,7 +305,7 @@ fn a_node_in_maintenance_is_not_in_charge_until_it_is_over() {
     assert_eq!(refused.code(), 1, "{}", refused.stdout);
     assert!(refused.stderr.contains("maintenance"), "{}", refused.stderr);
     site.ctl_done(&["cluster", "maintenance", "--node", &node, "off"]);
-    wait_for("the end of it", || {
+    wait_for("the node to take charge after its maintenance", || {
         let moved = site.ctl(&["cluster", "transfer", "--to", &node]);
         (moved.code() == 0 && site.in_charge() == Some(first)).then_some(())
     });

@@ -1,4 +1,5 @@
-//! Copies of a kitchen at the command line, and a kitchen that is made of one while its devices went on: they obey it, and cook what was open.
+//! Tests backup and restore with `brigade ctl`. In one test, the devices keep running while the kitchen is restored. They must then accept
+//! instructions from the restored kitchen, which must finish the open orders.
 
 #[path = "support/process.rs"]
 mod process;
@@ -15,54 +16,54 @@ fn ctl(kitchen: &Kitchen, args: &[&str]) -> Ended {
 }
 
 #[track_caller]
-fn done(ended: &Ended) -> Value {
+fn output_of(ended: &Ended) -> Value {
     assert_eq!(ended.code(), 0, "{}", ended.stderr);
-    serde_json::from_str(&ended.stdout).expect("JSON")
+    serde_json::from_str(&ended.stdout).expect("the output is valid JSON")
 }
 
-fn name(path: &Path) -> &str {
-    path.to_str().expect("a path of the test's")
+fn path_str(path: &Path) -> &str {
+    path.to_str().expect("the path is valid UTF-8")
 }
 
 fn start(kitchen: &mut Kitchen) {
     let config = kitchen.dir.path().join("node.toml");
-    kitchen.process = Process::start(brigade(&["controller", "--config", name(&config)]), &kitchen.log);
-    wait_for("a kitchen that is ready", || (kitchen.get("/readyz").status == 200).then_some(()));
+    kitchen.process = Process::start(brigade(&["controller", "--config", path_str(&config)]), &kitchen.log);
+    wait_for("the kitchen to be ready", || (kitchen.get("/readyz").status == 200).then_some(()));
 }
 
-/// The directory is lost: moved away, as the book says.
-fn lose(kitchen: &mut Kitchen) -> PathBuf {
+/// Kills the controller and moves its data directory, as described in docs/operate/replicas.md. Returns the new path.
+fn kill_and_move_data(kitchen: &mut Kitchen) -> PathBuf {
     kitchen.process.kill();
-    let away = kitchen.dir.path().join("away");
-    fs::rename(&kitchen.node.data_dir, &away).expect("the directory is there");
-    away
+    let moved = kitchen.dir.path().join("away");
+    fs::rename(&kitchen.node.data_dir, &moved).expect("the data directory can be moved");
+    moved
 }
 
 #[test]
-fn a_kitchen_is_restored_from_a_copy_and_the_devices_obey_it() {
+fn restored_kitchen_controls_devices_and_finishes_orders() {
     let mut kitchen = Kitchen::open().with_devices();
     kitchen.order("before");
     kitchen.wait_until_ready("before");
     assert_eq!(kitchen.post("/v1/kitchen/hold", "{}").status, 200);
     kitchen.order("open");
     let copy = kitchen.dir.path().join("a.backup");
-    let taken = done(&ctl(&kitchen, &["backup", "--out", name(&copy)]));
+    let taken = output_of(&ctl(&kitchen, &["backup", "--out", path_str(&copy)]));
     assert_eq!((&taken["open_orders"], &taken["archived_orders"]), (&1.into(), &1.into()));
-    // After the copy the kitchen goes on: devices see epochs, orders and instructions that will be forgotten.
+    // The kitchen continues after the backup. The devices therefore know epochs, orders and instructions that the restored kitchen does not.
     assert_eq!(kitchen.post("/v1/kitchen/resume", "{}").status, 200);
     kitchen.order("after");
     ["open", "after"].iter().for_each(|order| kitchen.wait_until_ready(order));
-    lose(&mut kitchen);
+    kill_and_move_data(&mut kitchen);
 
-    assert_eq!(done(&ctl(&kitchen, &["verify", name(&copy)])), taken);
+    assert_eq!(output_of(&ctl(&kitchen, &["verify", path_str(&copy)])), taken);
     let config = kitchen.dir.path().join("node.toml");
-    let made = done(&ctl(&kitchen, &["restore", name(&copy), "--config", name(&config)]));
+    let made = output_of(&ctl(&kitchen, &["restore", path_str(&copy), "--config", path_str(&config)]));
     assert_eq!(made["incarnation"], 2);
     start(&mut kitchen);
-    assert_eq!(kitchen.get("/v1/orders/after").status, 404, "it was forgotten");
+    assert_eq!(kitchen.get("/v1/orders/after").status, 404, "the order was placed after the backup");
     assert_eq!(kitchen.get("/v1/orders/before").body["status"], "READY");
-    // The hold was in the copy.
-    wait_for("a leader", || (kitchen.post("/v1/kitchen/resume", "{}").status == 200).then_some(()));
+    // The backup was created during a hold, so the restored kitchen is held, too.
+    wait_for("a leader to take charge", || (kitchen.post("/v1/kitchen/resume", "{}").status == 200).then_some(()));
     kitchen.wait_until_ready("open");
     kitchen.order("new");
     kitchen.wait_until_ready("new");
@@ -71,52 +72,54 @@ fn a_kitchen_is_restored_from_a_copy_and_the_devices_obey_it() {
 }
 
 #[test]
-fn what_is_left_of_a_dead_kitchen_is_copied_from_its_directory() {
+fn data_directory_can_be_backed_up_after_controller_is_killed() {
     let mut kitchen = Kitchen::open();
     kitchen.order("taken");
     let dir = kitchen.node.data_dir.clone();
     let copy = kitchen.dir.path().join("left.backup");
-    let in_use = ctl(&kitchen, &["backup", "--data-dir", name(&dir), "--out", name(&copy)]);
+    let in_use = ctl(&kitchen, &["backup", "--data-dir", path_str(&dir), "--out", path_str(&copy)]);
     assert!(in_use.code() == 1 && in_use.stderr.contains("another process uses"), "{}", in_use.stderr);
-    let away = lose(&mut kitchen);
-    let taken = done(&ctl(&kitchen, &["backup", "--data-dir", name(&away), "--out", name(&copy)]));
+    let moved = kill_and_move_data(&mut kitchen);
+    let taken = output_of(&ctl(&kitchen, &["backup", "--data-dir", path_str(&moved), "--out", path_str(&copy)]));
     assert_eq!(taken["open_orders"], 1);
     let config = kitchen.dir.path().join("node.toml");
-    done(&ctl(&kitchen, &["restore", name(&copy), "--config", name(&config), "--incarnation", "9"]));
+    output_of(&ctl(&kitchen, &["restore", path_str(&copy), "--config", path_str(&config), "--incarnation", "9"]));
     start(&mut kitchen);
     assert_eq!(kitchen.get("/v1/orders/taken").status, 200);
-    let again = ctl(&kitchen, &["restore", name(&copy), "--config", name(&config)]);
+    let again = ctl(&kitchen, &["restore", path_str(&copy), "--config", path_str(&config)]);
     assert!(again.code() == 1 && again.stderr.contains("is not empty"), "{}", again.stderr);
 }
 
 #[test]
-fn copies_are_taken_on_a_schedule_and_the_oldest_go() {
-    let shelf = tempfile::tempdir().expect("a temporary folder");
+fn scheduled_backup_deletes_oldest_backups() {
+    let backups = tempfile::tempdir().expect("a temporary directory can be created");
     let old = ["20200101T000000Z", "20200102T000000Z", "20200103T000000Z"];
     for time in old {
-        let path = shelf.path().join(format!("k1-node1-{time}.backup"));
-        let file = fs::File::create(path).expect("the folder can be written");
+        let path = backups.path().join(format!("k1-node1-{time}.backup"));
+        let file = fs::File::create(path).expect("the directory is writable");
         file.set_modified(std::time::SystemTime::now() - std::time::Duration::from_secs(3 * 86_400))
-            .expect("its time can be set");
+            .expect("the modification time can be set");
     }
     let kitchen = Kitchen::open_with(|node| {
-        node.more = format!("[backup]\ndir = {:?}\nkeep = 2\n", shelf.path());
+        node.more = format!("[backup]\ndir = {:?}\nkeep = 2\n", backups.path());
     });
     let files = || {
-        let files = fs::read_dir(shelf.path()).expect("it is there").filter_map(|entry| Some(entry.ok()?.path()));
+        let files = fs::read_dir(backups.path())
+            .expect("the directory is readable")
+            .filter_map(|entry| Some(entry.ok()?.path()));
         let mut files: Vec<PathBuf> = files.collect();
         files.sort();
         files
     };
-    wait_for("a copy, and no more than are kept", || {
+    wait_for("a new backup, and the deletion of old ones", || {
         let files = files();
         (files.len() == 2 && files.iter().all(|f| f.extension().is_some_and(|e| e == "backup"))).then_some(())
     });
-    let newest = files().pop().expect("there are two");
-    assert_eq!(done(&ctl(&kitchen, &["verify", name(&newest)]))["kitchen"], "k1");
-    let damaged = shelf.path().join("damaged");
-    let bytes = fs::read(&newest).expect("it is there");
-    fs::write(&damaged, &bytes[..bytes.len() - 1]).expect("the folder can be written");
-    let refused = ctl(&kitchen, &["verify", name(&damaged)]);
+    let newest = files().pop().expect("there are two backups");
+    assert_eq!(output_of(&ctl(&kitchen, &["verify", path_str(&newest)]))["kitchen"], "k1");
+    let damaged = backups.path().join("damaged");
+    let bytes = fs::read(&newest).expect("the backup is readable");
+    fs::write(&damaged, &bytes[..bytes.len() - 1]).expect("the directory is writable");
+    let refused = ctl(&kitchen, &["verify", path_str(&damaged)]);
     assert!(refused.code() == 1 && refused.stderr.contains("can't be trusted"), "{}", refused.stderr);
 }

@@ -1,4 +1,4 @@
-//! Simulated devices against a controller driven by hand, over the embedded broker and a real mosquitto.
+//! Tests simulated devices with a scripted controller. Most tests run with both the embedded broker and a real mosquitto.
 
 #[path = "support/python.rs"]
 mod python;
@@ -37,7 +37,7 @@ fn id(text: &str) -> DeviceId {
     text.parse().unwrap()
 }
 
-/// Loads: the oven has accepted the bake before the robot is told to load.
+/// Loads and bakes a pizza. The oven must accept the baking task before the robot gets the loading task.
 async fn load_and_bake(controller: &mut Controller, robot: &str, bake_ms: u64) {
     let mut bake = task("bake", Action::Bake, bake_ms);
     bake.after = Some(After::loaded(0));
@@ -48,7 +48,7 @@ async fn load_and_bake(controller: &mut Controller, robot: &str, bake_ms: u64) {
 }
 
 #[tokio::test]
-async fn a_pizza_goes_from_robot_to_oven_to_robot() {
+async fn pizza_moves_from_first_robot_through_oven_to_second_robot() {
     for broker in AnyBroker::all() {
         let (line, stop) = start(vec![broker.url()], &["robot1", "oven1", "robot3", "camera1"]);
         let mut controller = Controller::connect(&broker.url(), &kitchen()).await;
@@ -74,15 +74,15 @@ async fn a_pizza_goes_from_robot_to_oven_to_robot() {
         controller.instruct("robot3", Op::Ack(attempt));
         let finish =
             |c: &Controller| c.states["robot3"].tasks.iter().any(|line| line.attempt.id.as_str() == "1.0.0-finish");
-        controller.until("finish forgotten", |c| (!finish(c)).then_some(())).await;
+        controller.until("the finished task to be removed from the state", |c| (!finish(c)).then_some(())).await;
         stop.cancel();
         line.join().await;
-        controller.until("a goodbye", |c| (c.conns["robot1"].st == ConnState::Offline).then_some(())).await;
+        controller.until("the status OFFLINE", |c| (c.conns["robot1"].st == ConnState::Offline).then_some(())).await;
     }
 }
 
 #[tokio::test]
-async fn a_killed_robot_leaves_a_will_and_comes_back_with_a_new_boot_and_something_in_its_gripper() {
+async fn killed_robot_returns_with_new_boot_id() {
     for broker in AnyBroker::all() {
         let (line, _stop) = start(vec![broker.url()], &["robot1"]);
         let mut controller = Controller::connect(&broker.url(), &kitchen()).await;
@@ -91,38 +91,42 @@ async fn a_killed_robot_leaves_a_will_and_comes_back_with_a_new_boot_and_somethi
         controller.until_task("robot1", "1.0.0-prep", TaskState::Running).await;
         let boot = controller.states["robot1"].boot;
         assert!(line.kill(&id("robot1")));
-        controller.until("a will", |c| (c.conns["robot1"].st == ConnState::Lost).then_some(())).await;
+        controller
+            .until("the will message with the status LOST", |c| (c.conns["robot1"].st == ConnState::Lost).then_some(()))
+            .await;
         assert!(line.revive(&id("robot1")));
-        controller.until("a new boot", |c| (c.states["robot1"].boot != boot).then_some(())).await;
+        controller.until("a new boot ID", |c| (c.states["robot1"].boot != boot).then_some(())).await;
         let state = &controller.states["robot1"];
         assert_eq!((state.holds.clone(), state.tasks.len()), (vec![Hold { lane: 0, pizza: None }], 0));
         line.clear(&id("robot1"), 0);
-        controller.until("an empty gripper", |c| c.states["robot1"].holds.is_empty().then_some(())).await;
+        controller.until("the gripper to be empty", |c| c.states["robot1"].holds.is_empty().then_some(())).await;
     }
 }
 
 #[tokio::test]
-async fn a_former_controller_is_refused_by_its_epoch() {
+async fn device_refuses_instruction_with_old_epoch() {
     for broker in AnyBroker::all() {
         let (line, _stop) = start(vec![broker.url()], &["robot1"]);
-        let mut former = Controller::connect(&broker.url(), &kitchen()).await;
-        let mut present = Controller::connect(&broker.url(), &kitchen()).await;
-        former.until_known("robot1").await;
-        present.until_known("robot1").await;
-        present.epoch = Epoch::new(1, 20);
-        let leader = Leader { epoch: present.epoch, node: 2, st: LeaderState::Up, brokers: vec![broker.url()] };
-        present.say(&Topic::Leader, &leader.into());
-        let epoch = present.epoch;
-        former.until("the higher epoch", |c| (c.states["robot1"].fence.epoch == epoch).then_some(())).await;
-        let refused = former.start("robot1", task("prep", Action::Prep, 100));
+        let mut old_controller = Controller::connect(&broker.url(), &kitchen()).await;
+        let mut new_controller = Controller::connect(&broker.url(), &kitchen()).await;
+        old_controller.until_known("robot1").await;
+        new_controller.until_known("robot1").await;
+        new_controller.epoch = Epoch::new(1, 20);
+        let leader = Leader { epoch: new_controller.epoch, node: 2, st: LeaderState::Up, brokers: vec![broker.url()] };
+        new_controller.say(&Topic::Leader, &leader.into());
+        let epoch = new_controller.epoch;
+        old_controller
+            .until("the device to adopt the higher epoch", |c| (c.states["robot1"].fence.epoch == epoch).then_some(()))
+            .await;
+        let refused = old_controller.start("robot1", task("prep", Action::Prep, 100));
         let result = |c: &Controller| Some(c.states["robot1"].cmds.iter().find(|cmd| cmd.id == refused)?.res);
-        assert_eq!(former.until("a refusal", result).await, CommandResult::StaleEpoch);
+        assert_eq!(old_controller.until("the instruction to be refused", result).await, CommandResult::StaleEpoch);
         assert!(!has(&line, "robot1", "started"));
     }
 }
 
 #[tokio::test]
-async fn devices_move_on_to_the_next_broker_and_finish_what_runs() {
+async fn devices_switch_broker_and_finish_running_tasks() {
     let [embedded, other] =
         [0, 1].map(|_| brigade::mqtt::broker::Broker::start(brigade::mqtt::broker::Options::loopback()).unwrap());
     let (line, _stop) = start(vec![embedded.url(), other.url()], &["robot1", "oven1"]);
@@ -139,16 +143,16 @@ async fn devices_move_on_to_the_next_broker_and_finish_what_runs() {
 }
 
 #[tokio::test]
-async fn devices_leave_a_living_broker_on_which_nobody_answers() {
-    let [deaf, good] =
+async fn devices_switch_broker_if_it_has_no_controller() {
+    let [without_controller, with_controller] =
         [0, 1].map(|_| brigade::mqtt::broker::Broker::start(brigade::mqtt::broker::Options::loopback()).unwrap());
-    let (_line, _stop) = start(vec![deaf.url(), good.url()], &["robot1"]);
-    let mut controller = Controller::connect(&good.url(), &kitchen()).await;
+    let (_line, _stop) = start(vec![without_controller.url(), with_controller.url()], &["robot1"]);
+    let mut controller = Controller::connect(&with_controller.url(), &kitchen()).await;
     controller.until_known("robot1").await;
 }
 
 #[tokio::test]
-async fn a_pizza_that_nobody_unloads_burns_and_the_oven_says_overdue() {
+async fn forgotten_pizza_burns_and_oven_reports_overdue() {
     let broker = AnyBroker::all().remove(0);
     let (line, _stop) = start(vec![broker.url()], &["robot1", "oven1"]);
     let mut controller = Controller::connect(&broker.url(), &kitchen()).await;
@@ -163,12 +167,12 @@ async fn a_pizza_that_nobody_unloads_burns_and_the_oven_says_overdue() {
     controller.until_task("oven1", "1.0.0-bake", TaskState::Waiting).await;
     controller.start("robot1", task("load", Action::Load, 50));
     let overdue = |c: &Controller| c.states["oven1"].errors.iter().any(|fault| fault.code == "OVERDUE").then_some(());
-    controller.until("OVERDUE", overdue).await;
+    controller.until("the error OVERDUE", overdue).await;
     assert!(has(&line, "oven1", "burnt"));
 }
 
 #[tokio::test]
-async fn a_lost_report_is_made_good_by_asking_for_the_state() {
+async fn lost_report_is_recovered_by_querying_state() {
     let broker = AnyBroker::all().remove(0);
     let (line, _stop) = start(vec![broker.url()], &["robot1"]);
     let mut controller = Controller::connect(&broker.url(), &kitchen()).await;
@@ -177,15 +181,15 @@ async fn a_lost_report_is_made_good_by_asking_for_the_state() {
     controller.until_task("robot1", "1.0.0-prep", TaskState::Running).await;
     line.change_faults(&id("robot1"), |faults| faults.lost_reports = 100);
     let done = |line: &LineHandle| has(line, "robot1", "finished");
-    controller.until("a physical end", |_| done(&line).then_some(())).await;
+    controller.until("the task to finish in the simulated world", |_| done(&line).then_some(())).await;
     line.change_faults(&id("robot1"), |faults| faults.lost_reports = 0);
     controller.instruct("robot1", Op::StateGet);
     controller.until_task("robot1", "1.0.0-prep", TaskState::Finished).await;
 }
 
-/// A robot of another make, written in Python after docs/, prepares and loads a pizza for a simulated oven.
+/// A third-party robot, written in Python and based only on docs/, prepares a pizza and loads it into a simulated oven.
 #[tokio::test]
-async fn a_robot_written_in_python_after_the_documents_works_in_the_line() {
+async fn third_party_robot_works_with_simulated_oven() {
     for broker in AnyBroker::all() {
         let (line, _stop) = start(vec![broker.url()], &["oven1"]);
         let mut controller = Controller::connect(&broker.url(), &kitchen()).await;
@@ -194,7 +198,7 @@ async fn a_robot_written_in_python_after_the_documents_works_in_the_line() {
         controller.until_known("oven1").await;
         let occupied = controller.start("robot9", task("load", Action::Load, 100));
         let result = |c: &Controller| Some(c.states["robot9"].cmds.iter().find(|cmd| cmd.id == occupied)?.res);
-        assert_eq!(controller.until("a refusal", result).await, CommandResult::RejectedInvalid);
+        assert_eq!(controller.until("the instruction to be refused", result).await, CommandResult::RejectedInvalid);
         controller.start("robot9", task("prep", Action::Prep, 200));
         controller.until_task("robot9", "1.0.0-prep", TaskState::Finished).await;
         let mut second = task("load", Action::Load, 200);
@@ -207,6 +211,6 @@ async fn a_robot_written_in_python_after_the_documents_works_in_the_line() {
         controller.until_task("robot9", "1.0.0-load", TaskState::Finished).await;
         controller.until_task("oven1", "1.0.0-bake", TaskState::Finished).await;
         assert!(has(&line, "robot9", "placed"), "{:#?}", events(&line));
-        controller.until("empty", |c| c.states["robot9"].holds.is_empty().then_some(())).await;
+        controller.until("the gripper to be empty", |c| c.states["robot9"].holds.is_empty().then_some(())).await;
     }
 }

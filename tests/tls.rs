@@ -1,4 +1,5 @@
-//! A kitchen of three over TLS: API, brokers, and between replicas; what has no certificate, or another's, gets no word.
+//! Tests a kitchen of three nodes that uses TLS for the API, the broker and the connections between replicas. Clients without the required
+//! certificate must get no response.
 
 #[path = "support/process.rs"]
 mod process;
@@ -14,10 +15,10 @@ use reqwest::header::AUTHORIZATION;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-/// The admin's, as the configuration names it: a site has certificates and tokens.
+/// Admin token. The test uses certificates and tokens, as a real site does.
 const TOKEN: &str = "0123456789abcdef0123456789abcdef";
 
-/// A kitchen of three processes, a broker and a line of devices, all with certificates.
+/// Three controllers, a broker and a line of devices, which communicate over TLS.
 struct Kitchen {
     dir: tempfile::TempDir,
     apis: Vec<String>,
@@ -38,7 +39,7 @@ fn issue(dir: &Path, more: &[&str]) -> String {
 
 fn write(dir: &Path, name: &str, text: &str) -> PathBuf {
     let path = dir.join(name);
-    std::fs::write(&path, text).expect("the folder can be written");
+    std::fs::write(&path, text).expect("the directory is writable");
     path
 }
 
@@ -57,14 +58,14 @@ fn mosquitto(dir: &Path, address: &str) -> Process {
 }
 
 fn client(dialer: &Dialer) -> reqwest::Client {
-    let token = format!("Bearer {TOKEN}").parse().expect("a header");
+    let token = format!("Bearer {TOKEN}").parse().expect("the header value is valid");
     let http = dialer.http().timeout(Duration::from_secs(10)).tls_info(true);
-    http.default_headers([(AUTHORIZATION, token)].into_iter().collect()).build().expect("a client")
+    http.default_headers([(AUTHORIZATION, token)].into_iter().collect()).build().expect("the HTTP client can be built")
 }
 
 impl Kitchen {
     fn open() -> Self {
-        let dir = tempfile::tempdir().expect("a temporary folder");
+        let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let (apis, peers): (Vec<_>, Vec<_>) = (0..3).map(|_| (free_address(), free_address())).unzip();
         let broker = free_address();
         let node = |n: usize| format!("{{ id = {}, peer = {:?}, api = {:?} }}", n + 1, peers[n], apis[n]);
@@ -97,20 +98,20 @@ impl Kitchen {
         };
         let nodes = (0..3).map(start).collect();
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
-        let http = client(&Dialer::trusting(&ca).expect("certs issue made it"));
-        Self { dir, apis, peers, nodes, _others: others, runtime: runtime.expect("a runtime"), http }
+        let http = client(&Dialer::trusting(&ca).expect("`certs issue` has created the CA"));
+        Self { dir, apis, peers, nodes, _others: others, runtime: runtime.expect("the runtime can be created"), http }
     }
 
     fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join("certs").join(name)
     }
 
-    /// Sends; None is no answer.
+    /// Sends a request. Returns None if there is no response.
     fn send(&self, request: reqwest::RequestBuilder) -> Option<reqwest::Response> {
         self.runtime.block_on(async { request.send().await.ok() })
     }
 
-    /// What any replica answers.
+    /// Returns the first successful response from any replica.
     fn get(&self, path: &str) -> Option<Value> {
         let ask = |api: &String| {
             let answer = self.send(self.http.get(format!("https://{api}{path}")))?;
@@ -120,26 +121,26 @@ impl Kitchen {
     }
 
     fn wait_until_normal(&self) {
-        wait_for("a kitchen whose devices are there", || {
+        wait_for("all devices to be available", || {
             let open = self.get("/v1/kitchen")?["capacity"]["finish"]["up"] == 1;
             (open && self.get("/v1/devices")?["items"].as_array()?.len() == 3).then_some(())
         });
     }
 
     fn cook(&self, id: &str) {
-        wait_for("an order that is taken", || {
+        wait_for("the order to be accepted", || {
             let ask = |api: &String| {
                 let request = self.http.put(format!("https://{api}/v1/orders/{id}"));
                 self.send(request.json(&json!({ "items": ["margherita"] })))
             };
             self.apis.iter().filter_map(ask).any(|answer| answer.status().is_success()).then_some(())
         });
-        wait_for("an order that is READY", || {
+        wait_for("the order to be READY", || {
             (self.get(&format!("/v1/orders/{id}"))?["status"] == "READY").then_some(())
         });
     }
 
-    /// True if somebody answers this client at all.
+    /// Returns true if the server sends any response to this client.
     fn answers(&self, dialer: &Dialer, url: &str) -> bool {
         self.send(client(dialer).get(url)).is_some()
     }
@@ -149,34 +150,40 @@ impl Kitchen {
         wait_for("a leader", leader)
     }
 
-    fn shown_certificate(&self, api: &str) -> Vec<u8> {
-        // A connection of its own: one that stands shows what it met.
-        let http = client(&Dialer::trusting(&self.path("ca.pem")).expect("certs issue made it"));
-        let answer = self.send(http.get(format!("https://{api}/livez"))).expect("it answers");
-        let info = answer.extensions().get::<reqwest::tls::TlsInfo>().expect("the connection has TLS");
-        info.peer_certificate().expect("a server shows its certificate").to_vec()
+    fn presented_certificate(&self, api: &str) -> Vec<u8> {
+        // Use a new connection, because existing ones continue to use the old certificate.
+        let http = client(&Dialer::trusting(&self.path("ca.pem")).expect("`certs issue` has created the CA"));
+        let answer = self.send(http.get(format!("https://{api}/livez"))).expect("the API responds");
+        let info = answer.extensions().get::<reqwest::tls::TlsInfo>().expect("the connection uses TLS");
+        info.peer_certificate().expect("the server presents a certificate").to_vec()
     }
 }
 
 #[test]
-fn three_replicas_cook_over_tls_and_whoever_has_no_right_certificate_gets_no_word() {
+fn kitchen_works_over_tls_and_rejects_wrong_certificates() {
     let mut kitchen = Kitchen::open();
     kitchen.wait_until_normal();
     kitchen.cook("first");
 
     let (api, peer) = (kitchen.apis[1].clone(), kitchen.peers[1].clone());
-    assert!(!kitchen.answers(&Dialer::plain(), &format!("http://{api}/livez")), "plain HTTP is not served");
-    assert!(!kitchen.answers(&Dialer::plain(), &format!("https://{api}/livez")), "a stranger is not trusted");
+    assert!(
+        !kitchen.answers(&Dialer::plain(), &format!("http://{api}/livez")),
+        "the API must not respond to plain HTTP"
+    );
+    assert!(
+        !kitchen.answers(&Dialer::plain(), &format!("https://{api}/livez")),
+        "a client that does not trust the CA must not connect"
+    );
     let peers_ca = kitchen.path("peers-ca.pem");
     let identity = |cert: &str, key: &str| Identity::load(&kitchen.path(cert), &kitchen.path(key)).unwrap();
     let witness = format!("https://{peer}/witness");
     let replica = identity("node-1/peer.pem", "node-1/peer.key");
     assert!(kitchen.answers(&Dialer::between_peers(&peers_ca, replica).unwrap(), &witness));
     let nobody = Dialer::trusting(&peers_ca).unwrap();
-    assert!(!kitchen.answers(&nobody, &witness), "who shows nothing gets no word of a replica");
+    assert!(!kitchen.answers(&nobody, &witness), "a client without a certificate must be rejected");
     let client = identity("node-1/node.pem", "node-1/node.key");
     let client = Dialer::between_peers(&peers_ca, client).unwrap();
-    assert!(!kitchen.answers(&client, &witness), "the certificate of an API makes no replica");
+    assert!(!kitchen.answers(&client, &witness), "an API certificate must not be accepted between replicas");
 
     let leader = kitchen.leader();
     drop(kitchen.nodes.remove(&leader));
@@ -184,27 +191,30 @@ fn three_replicas_cook_over_tls_and_whoever_has_no_right_certificate_gets_no_wor
 }
 
 #[test]
-fn a_renewed_certificate_is_shown_without_a_restart_and_ctl_trusts_whom_it_is_told() {
+fn renewed_certificate_is_used_without_restart() {
     let kitchen = Kitchen::open();
     kitchen.wait_until_normal();
-    let before = kitchen.shown_certificate(&kitchen.apis[2]);
-    assert!(issue(kitchen.dir.path(), &[]).contains("node-3/node.pem stays"));
-    assert_eq!(kitchen.shown_certificate(&kitchen.apis[2]), before);
+    let before = kitchen.presented_certificate(&kitchen.apis[2]);
+    assert!(issue(kitchen.dir.path(), &[]).contains("node-3/node.pem is kept"));
+    assert_eq!(kitchen.presented_certificate(&kitchen.apis[2]), before);
     issue(kitchen.dir.path(), &["--renew"]);
-    wait_for("the new certificate", || (kitchen.shown_certificate(&kitchen.apis[2]) != before).then_some(()));
-    // Between replicas too: connections that stood go on, new ones meet the new one.
+    wait_for("the new certificate", || (kitchen.presented_certificate(&kitchen.apis[2]) != before).then_some(()));
+    // The replicas must still be able to communicate: existing connections stay open, and new ones use the new certificates.
     kitchen.cook("first");
 
     let (api, ca) = (format!("https://{}", kitchen.apis[0]), kitchen.path("ca.pem"));
     let token = kitchen.dir.path().join("admin-token");
     let (ca, token) = (ca.to_string_lossy(), token.to_string_lossy());
-    let told = run(brigade(&["ctl", "--api", &api, "--ca", &ca, "--token-file", &token, "status"]));
-    assert_eq!(told.code(), 0, "{}", told.stderr);
-    let ends = run(brigade(&["ctl", "--api", &api, "--ca", &ca, "--token-file", &token, "certs"])).stdout;
-    assert!(ends.matches("  824 ").count() + ends.matches("  825 ").count() >= 6, "two of each replica: {ends}");
-    let untold = run(brigade(&["ctl", "--api", &api, "status"]));
-    assert_eq!(untold.code(), 3, "{}", untold.stderr);
-    assert!(untold.stderr.contains("UnknownIssuer"), "{}", untold.stderr);
+    let with_ca = run(brigade(&["ctl", "--api", &api, "--ca", &ca, "--token-file", &token, "status"]));
+    assert_eq!(with_ca.code(), 0, "{}", with_ca.stderr);
+    let expiries = run(brigade(&["ctl", "--api", &api, "--ca", &ca, "--token-file", &token, "certs"])).stdout;
+    assert!(
+        expiries.matches("  824 ").count() + expiries.matches("  825 ").count() >= 6,
+        "there must be two certificates for each replica: {expiries}"
+    );
+    let without_ca = run(brigade(&["ctl", "--api", &api, "status"]));
+    assert_eq!(without_ca.code(), 3, "{}", without_ca.stderr);
+    assert!(without_ca.stderr.contains("UnknownIssuer"), "{}", without_ca.stderr);
     let shown = run(brigade(&["certs", "show", &kitchen.path("node-1/node.pem").to_string_lossy()]));
     assert!(shown.stdout.contains("node 1 of k1") && shown.stdout.contains("localhost"), "{}", shown.stdout);
 }

@@ -1,13 +1,14 @@
-// A person's tablet: shows the one thing that is asked of him, and sends what he says. The page asks for the desk again and again, and
-// that is what makes him present: closed, hidden or without a battery it asks no more, and the kitchen gives him nothing.
+// The tablet page for a person who does the work of a device. It shows the current task and sends the person's answers. The page polls its
+// server (`brigade human`), and the person is considered present only while the page is polling. If the page is closed or hidden, or the
+// tablet is off, the kitchen gives the person no tasks.
 //
-// Nothing is decided here. What is shown is what the program answered last; a word counts only for the attempt that was on the screen.
+// The page makes no decisions; it only shows the server's latest response. An answer is valid only for the attempt that was on the screen.
 
 const at = id => document.getElementById(id);
-const KEY = "brigade-tablet-token", OLD_MS = 5_000, DRAW_MS = 200;
+const KEY = "brigade-tablet-token", STALE_MS = 5_000, DRAW_MS = 200;
 
-const WHAT = { prep: "Make it", load: "Put it in", unload: "Take it out", finish: "Slice and pack", shelve: "Put it down", discard: "Throw it away", inspect: "Look at it" };
-const LIGHTS = { kitchen: ["good", "Connected"], broker: ["warn", "No controller answers"], nobody: ["bad", "No connection"] };
+const WHAT = { prep: "Prepare pizza", load: "Put into oven", unload: "Take out of oven", finish: "Slice and pack", shelve: "Put on shelf", discard: "Throw away", inspect: "Check pizza" };
+const LIGHTS = { kitchen: ["good", "Connected"], broker: ["warn", "Kitchen is not responding"], nobody: ["bad", "No connection"] };
 
 let desk = null, readAt = 0, change = null, choosing = null, fault = "", sending = false;
 
@@ -16,22 +17,22 @@ async function ask(path, body) {
   const options = { headers, cache: "no-store", signal: AbortSignal.timeout(6_000) };
   if (body) Object.assign(options, { method: "POST", headers: { ...headers, "content-type": "application/json" }, body: JSON.stringify(body) });
   const answer = await fetch(path, options);
-  if (answer.status === 401) await enter();
+  if (answer.status === 401) await askForToken();
   const json = await answer.json();
-  if (!answer.ok) throw Object.assign(new Error(json.detail), { told: true });
+  if (!answer.ok) throw Object.assign(new Error(json.detail), { isProblem: true });
   return json;
 }
 
-/** Asks for the token, once for all who ask. */
-function enter() {
-  at("refused").textContent = localStorage.getItem(KEY) ? "This token is not good." : "";
+/** Waits until the person has entered the token. Several requests can wait for the same dialog. */
+function askForToken() {
+  at("refused").textContent = localStorage.getItem(KEY) ? "This token is not valid." : "";
   if (!at("door").open) at("door").showModal();
   return new Promise(resolve => at("door").addEventListener("close", resolve, { once: true }));
 }
 at("door").addEventListener("close", () => localStorage.setItem(KEY, new FormData(at("door").querySelector("form")).get("token").trim()));
 at("door").addEventListener("cancel", event => event.preventDefault());
 
-function take(answer) {
+function applyResponse(answer) {
   const before = desk?.task && `${desk.task.task}#${desk.task.att}`, now = answer.task && `${answer.task.task}#${answer.task.att}`;
   if (before !== now) { choosing = null; fault = ""; }
   const isNew = change !== answer.change;
@@ -39,7 +40,7 @@ function take(answer) {
   if (isNew) draw();
 }
 
-/** Who can't see the page is not there: a hidden page asks for nothing. */
+/** Polls the server indefinitely. A hidden page does not poll, because the person can't see it. */
 async function follow() {
   for (;;) {
     if (document.hidden) {
@@ -47,7 +48,7 @@ async function follow() {
       await new Promise(resolve => document.addEventListener("visibilitychange", resolve, { once: true }));
     }
     try {
-      take(await ask(change === null ? "/desk" : `/desk?after=${change}`));
+      applyResponse(await ask(change === null ? "/desk" : `/desk?after=${change}`));
     } catch {
       change = null;
       await new Promise(resolve => setTimeout(resolve, 500));
@@ -55,44 +56,44 @@ async function follow() {
   }
 }
 
-async function say(path, body) {
+async function send(path, body) {
   if (sending) return;
   sending = true;
   try {
     fault = "";
-    take(await ask(path, body));
+    applyResponse(await ask(path, body));
   } catch (error) {
-    fault = error.told ? error.message : "This did not get through: press it again.";
+    fault = error.isProblem ? error.message : "Not sent. Press the button again.";
   }
   sending = false;
   draw();
 }
 
-const word = (what, more = {}) => say("/desk/word", { task: desk.task.task, att: desk.task.att, word: what, ...more });
-const works = yes => { choosing = null; say("/desk/presence", { works: yes }); };
+const answerTask = (what, more = {}) => send("/desk/word", { task: desk.task.task, att: desk.task.att, word: what, ...more });
+const works = yes => { choosing = null; send("/desk/presence", { works: yes }); };
 
-/** The buttons of this moment: [key, text, class, what it does]. */
+/** Returns the buttons to show, each as [key, text, class, action]. */
 function buttons() {
   const t = desk.task;
-  if (!t) return desk.works ? [] : [["s", "I take work", "good large", () => works(true)]];
-  if (t.stops) return [["d", "I have stopped", "danger large", () => word("stopped")]];
-  if (t.state === "WAITING") return desk.works ? [["s", "Start", "good large", () => word("start")]] : [["s", "I take work", "good large", () => works(true)]];
-  if (choosing) return [...t.reasons.map((r, n) => [String(n + 1), r.text, "danger", () => word("failed", { code: r.code })]), ["b", "Back", "", () => { choosing = null; draw(); }]];
+  if (!t) return desk.works ? [] : [["s", "Ready for work", "good large", () => works(true)]];
+  if (t.stops) return [["d", "I have stopped", "danger large", () => answerTask("stopped")]];
+  if (t.state === "WAITING") return desk.works ? [["s", "Start", "good large", () => answerTask("start")]] : [["s", "Ready for work", "good large", () => works(true)]];
+  if (choosing) return [...t.reasons.map((r, n) => [String(n + 1), r.text, "danger", () => answerTask("failed", { code: r.code })]), ["b", "Back", "", () => { choosing = null; draw(); }]];
   const failed = ["f", "Failed …", "danger", () => { choosing = true; draw(); }];
-  if (t.act === "inspect") return [["1", "Good", "good", () => word("done", { verdict: "PASS" })], ["2", "Bad", "danger", () => word("done", { verdict: "FAIL" })], ["3", "I can't tell", "", () => word("done", { verdict: "UNSURE" })], failed];
-  return [["d", "Done", "good large", () => word("done")], failed];
+  if (t.act === "inspect") return [["1", "Good", "good", () => answerTask("done", { verdict: "PASS" })], ["2", "Bad", "danger", () => answerTask("done", { verdict: "FAIL" })], ["3", "I can't tell", "", () => answerTask("done", { verdict: "UNSURE" })], failed];
+  return [["d", "Done", "good large", () => answerTask("done")], failed];
 }
 
-/** The headline, the state that colours it, and a sentence. */
+/** Returns the headline, the state that sets its colour, and a note. */
 function headline() {
   const t = desk.task;
-  if (t?.stops) return ["STOP", "stop", `The kitchen does not want ${t.act} of this pizza any more. Stop where you are.`];
-  if (desk.held) return ["HOLD", "held", "Stand still: the kitchen is on hold."];
-  if (t && t.state === "WAITING" && !desk.works) return ["You are away", "away", ""];
+  if (t?.stops) return ["STOP", "stop", `This task (${t.act}) was cancelled. Stop what you are doing, then press the button.`];
+  if (desk.held) return ["HOLD", "held", "Stop and wait. The kitchen is on hold."];
+  if (t && t.state === "WAITING" && !desk.works) return ["Paused", "away", "Press the button to get tasks again."];
   if (t) return [WHAT[t.act] ?? t.act, t.state === "WAITING" ? "waiting" : "running", choosing ? "What went wrong?" : ""];
-  if (desk.unanswered) return ["You are away", "away", "Nobody began what was asked three times. Press the button when you are back."];
-  if (!desk.works) return ["You are away", "away", "The kitchen gives you nothing."];
-  return ["Nothing to do", "idle", "You will be asked here."];
+  if (desk.unanswered) return ["Paused", "away", "Three tasks were not started. Press the button when you are back."];
+  if (!desk.works) return ["Paused", "away", "Press the button to get tasks."];
+  return ["No task", "idle", "Wait here: your next task will appear."];
 }
 
 function draw() {
@@ -105,55 +106,55 @@ function draw() {
   set("from", t?.from ?? ""); set("to", t?.to ?? "");
   at("way").classList.toggle("none", !t || !(t.from || t.to));
   set("last", desk.last ?? "");
-  const [tone, text] = old() ? ["bad", "No connection to this tablet's program"] : LIGHTS[desk.light];
+  const [tone, text] = isStale() ? ["bad", "Tablet is offline"] : LIGHTS[desk.light];
   at("light").className = `pill ${tone}`; set("light", text);
   at("fault").hidden = !fault; set("fault", fault);
-  at("presence").hidden = !desk.works; set("presence", "Busy: give me nothing");
+  at("presence").hidden = !desk.works; set("presence", "Pause work");
   document.title = t ? `${what}: ${t.pizza}` : `${desk.device}: ${what}`;
-  hold(); press(buttons()); tick();
+  drawHands(); drawButtons(buttons()); tick();
 }
 
 function set(id, text) { if (at(id).textContent !== text) at(id).textContent = text; }
 
-/** What the kitchen believes that he holds; if it is wrong while nothing runs, he says so. */
-function hold() {
-  const is = at("hands"), text = desk.hands ? `You hold ${desk.hands}` : "";
+/** Shows which pizza the person is holding, according to the kitchen. Between tasks, the person can correct this. */
+function drawHands() {
+  const is = at("hands"), text = desk.hands ? `You are holding pizza ${desk.hands}` : "";
   if (is.dataset.text === text + Boolean(desk.task)) return;
   is.dataset.text = text + Boolean(desk.task);
   is.replaceChildren(text);
   if (!desk.hands || desk.task) return;
-  const button = Object.assign(document.createElement("button"), { type: "button", textContent: "I hold nothing" });
-  button.onclick = () => { if (button.dataset.sure) say("/desk/hands", {}); button.dataset.sure = "yes"; button.textContent = "Really nothing?"; };
+  const button = Object.assign(document.createElement("button"), { type: "button", textContent: "My hands are empty" });
+  button.onclick = () => { if (button.dataset.sure) send("/desk/hands", {}); button.dataset.sure = "yes"; button.textContent = "Are they really empty?"; };
   is.append(button);
 }
 
-/** Buttons stay where they are while they are the same, with the focus. The large one has it when it is new. */
-function press(wanted) {
+/** Draws the buttons. Unchanged buttons stay in place and keep the focus. If there is only one new button, it gets the focus. */
+function drawButtons(wanted) {
   const place = at("buttons"), now = JSON.stringify([wanted.map(b => b.slice(0, 3)), desk.task?.task, desk.task?.att]);
   place.wanted = wanted;
-  for (const button of place.children) button.disabled = sending || old();
+  for (const button of place.children) button.disabled = sending || isStale();
   if (place.dataset.now === now) return;
   place.dataset.now = now;
   place.replaceChildren(...wanted.map(([key, text, kind], n) => {
-    const button = Object.assign(document.createElement("button"), { type: "button", className: kind, textContent: text, disabled: old() });
+    const button = Object.assign(document.createElement("button"), { type: "button", className: kind, textContent: text, disabled: isStale() });
     button.append(Object.assign(document.createElement("small"), { textContent: `key ${key.toUpperCase()}` }));
     button.onclick = () => place.wanted[n]?.[3]();
     return button;
   }));
-  // Not onto "Done": who presses Enter to begin must not end it with the same key held down.
+  // "Done" does not get the focus. Otherwise, someone who holds down Enter to start a task could also end it.
   if (wanted.length === 1) place.firstChild.focus({ preventScroll: true });
 }
 
-const old = () => performance.now() - readAt > OLD_MS;
+const isStale = () => performance.now() - readAt > STALE_MS;
 
-/** The countdown: until a task that nobody begins goes elsewhere, then until the kitchen takes it for failed. */
+/** Shows the time left until a waiting task expires, or until a running task is considered failed. */
 function tick() {
   if (!desk) return;
   const t = desk.task;
   const left = t?.ends_in_ms == null ? null : Math.max(0, t.ends_in_ms - (performance.now() - readAt));
   if (left === null || !["waiting", "running"].includes(document.body.dataset.state)) return set("clock", "");
   const s = Math.ceil(left / 1_000), late = left < 5_000;
-  set("clock", t.state === "WAITING" ? `${s} s to begin` : `${s} s left`);
+  set("clock", t.state === "WAITING" ? `${s} s to start` : `${s} s left`);
   at("clock").classList.toggle("late", late); at("left").classList.toggle("late", late);
   const key = `${t.task}#${t.att}${t.state}`;
   if (tick.key !== key) [tick.key, tick.whole] = [key, Math.max(1, left)];
@@ -168,11 +169,11 @@ addEventListener("keydown", event => {
   if (button && !button.disabled) { event.preventDefault(); button.click(); }
 });
 at("presence").onclick = () => works(false);
-document.querySelector(".keys").textContent = "Keys: S start, D done, F failed, B back, P busy";
+document.querySelector(".keys").textContent = "Keys: S start, D done, F failed, B back, P pause";
 
-let wasOld = false;
-setInterval(() => { if (desk && wasOld !== old()) { wasOld = old(); draw(); } tick(); }, DRAW_MS);
-// A screen that goes dark takes the person away. Browsers allow this over https and on the tablet itself.
+let wasStale = false;
+setInterval(() => { if (desk && wasStale !== isStale()) { wasStale = isStale(); draw(); } tick(); }, DRAW_MS);
+// If the screen turns off, the person is considered away. Browsers allow a wake lock only over HTTPS, or if the server runs on the tablet itself.
 const stayAwake = () => navigator.wakeLock?.request("screen").catch(() => {});
 addEventListener("pointerdown", stayAwake);
 document.addEventListener("visibilitychange", () => { if (!document.hidden) stayAwake(); });

@@ -1,19 +1,19 @@
-// Watches whether any replica controls the kitchen, by asking each of them every second. If none is ready, robots and ovens finish their tasks
-// and get no new ones. People then have to act, so the page shows a red alarm.
+// Checks every second whether any replica controls the kitchen. If none is ready, robots and ovens finish their tasks and get no new ones.
+// People then have to act, so the page shows a red alarm.
 
 import { isReady, link } from "./link.js";
 import { store } from "./store.js";
 
-/** An election takes less than a second. After this time without a ready replica, it is an outage. */
+/** Time without a ready replica after which the page shows the alarm. An election takes less than a second. */
 const ALARM_MS = 3_000;
 const ASK_MS = 1_000;
 
 let lostAt = null;
 
-/** Returns since when no replica has controlled the kitchen, as a Date; null if one does, or during an election. */
+/** If no replica controls the kitchen, returns when this began, as a Date. Otherwise, and during an election, returns null. */
 export const uncontrolledSince = () => (lostAt !== null && Date.now() - lostAt >= ALARM_MS ? new Date(lostAt) : null);
 
-/** Asks every replica each second; never ends. */
+/** Asks every replica once a second whether it is ready. Never returns. */
 export async function watch() {
   for (;;) {
     const members = (store.cluster?.members ?? []).filter(m => m.api).map(m => [m.node, `${location.protocol}//${m.api}`]);
@@ -26,11 +26,11 @@ export async function watch() {
   }
 }
 
-/** Returns the text of the alarm: the reason, and what people have to do. */
+/** Returns the alarm's text: what people have to do, and the reason. */
 export function alarm(since) {
   const silent = [...store.ready.values()].filter(answer => answer === null).length, all = store.ready.size;
-  const why = silent ? `${silent} of ${all} replicas do not answer` : "the replicas do not reach each other";
+  const why = silent ? `${silent} of ${all} control computers are not responding` : "the control computers can't reach each other";
   const full = (store.devices ?? []).filter(d => d.kind === "oven" && d.lanes.some(l => l.content)).map(d => d.id);
-  const ovens = full.length ? `Take the pizzas out of ${full.join(", ")} by hand.` : "Look into the ovens.";
-  return `Nobody controls the kitchen since ${since.toLocaleTimeString()}: ${why}. ${ovens} Stop robots at the machine.`;
+  const ovens = full.length ? `Take the pizzas out of ${full.join(", ")} by hand.` : "Look into the ovens, and empty them by hand.";
+  return `Nobody controls the kitchen. ${ovens} Stop robots at the machine. Since ${since.toLocaleTimeString()}: ${why}.`;
 }

@@ -1,4 +1,4 @@
-// Efficiency beside the physical limit, and the last hour as two small lines. What was before the page was opened is not known here.
+// Throughput compared with the physical maximum, and two charts of the last hour. The charts begin when the page is opened.
 
 import { h } from "./dom.js";
 import { store } from "./store.js";
@@ -11,13 +11,13 @@ export function rate() {
   if (!k) return [];
   return [
     h("div.figures", {},
-      figure(r ? Math.round(r.pizzas_per_hour) : "–", "pizzas an hour", r && `of at most ${Math.round(r.limit_per_hour)}`),
-      figure(r ? `${Math.round(r.efficiency_percent)} %` : "–", "of the limit", r && `${r.bottleneck} bound it: one more gives ${Math.round(r.one_more_gives_percent)} %`),
-      figure(k.open_pizzas, "open pizzas", k.limit && k.limit.queued_pizzas > 0 && `the queue takes ${clock(k.limit.lower_bound_ms)} at least`),
-      s && figure(s.promises.kept, "promises kept", h("span", { class: s.promises.broken ? "bad" : "" }, `${s.promises.broken} broken`)),
-      s && figure(s.pizzas_packed, "pizzas packed", `${s.pizzas_discarded} discarded`)),
+      figure(r ? Math.round(r.pizzas_per_hour) : "–", "pizzas per hour", r && `maximum: ${Math.round(r.limit_per_hour)}`),
+      figure(r ? `${Math.round(r.efficiency_percent)}%` : "–", "of the maximum", r && `limited by ${r.bottleneck}: one more device adds ${Math.round(r.one_more_gives_percent)}%`),
+      figure(k.open_pizzas, "pizzas to finish", k.limit && k.limit.queued_pizzas > 0 && `at least ${clock(k.limit.lower_bound_ms)} of work waiting`),
+      s && figure(s.promises.kept, "orders ready on time", h("span", { class: s.promises.broken ? "bad" : "" }, `${s.promises.broken} late`)),
+      s && figure(s.pizzas_packed, "pizzas packed", `${s.pizzas_discarded} thrown away`)),
     h("div.charts", {},
-      chart("Pizzas an hour", p => p.made, p => p.limit, "the limit is dashed"),
+      chart("Pizzas per hour", p => p.made, p => p.limit, "dashed line: maximum"),
       chart("Open orders", p => p.open)),
   ];
 }
@@ -30,8 +30,8 @@ function chart(title, value, limit, note) {
   const path = of => points.map((p, i) => `${((i * WIDE) / Math.max(1, points.length - 1)).toFixed(1)},${(HIGH - (of(p) / top) * (HIGH - 4) - 2).toFixed(1)}`).join(" ");
   const now = points.length ? Math.round(value(points.at(-1))) : 0;
   return h("figure", { key: title },
-    h("figcaption", {}, h("b", {}, title), h("small.soft", {}, ` the last ${clock(span)}, up to ${Math.round(top)}${note ? `, ${note}` : ""}`)),
-    h("svg", { viewBox: `0 0 ${WIDE} ${HIGH}`, preserveAspectRatio: "none", role: "img", "aria-label": `${title}: ${now} now, at most ${Math.round(top)}` },
+    h("figcaption", {}, h("b", {}, title), h("small.soft", {}, ` last ${clock(span)}, scale 0 to ${Math.round(top)}${note ? `, ${note}` : ""}`)),
+    h("svg", { viewBox: `0 0 ${WIDE} ${HIGH}`, preserveAspectRatio: "none", role: "img", "aria-label": `${title}: ${now} now, on a scale of 0 to ${Math.round(top)}` },
       limit && h("polyline", { class: "limit", points: path(limit) }),
       h("polyline", { class: "made", points: path(value) })));
 }

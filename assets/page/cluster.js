@@ -1,4 +1,4 @@
-// The replicas, who is in charge and was, and how the kitchen stands with the main backend.
+// Shows the replicas, which of them is or was in charge, and the connection to the main backend.
 
 import { may } from "./access.js";
 import { transfer } from "./actions.js";
@@ -12,14 +12,14 @@ export function cluster() {
   const c = store.cluster, charge = uncontrolledSince() ? null : store.kitchen?.in_charge;
   if (!c) return [];
   return [
-    h("p", {}, charge ? [h("b", {}, `Replica ${charge.node} is in charge`), ` for ${clock(since(charge.since_ms, "kitchen"))}`, h("span.soft", {}, ` · epoch ${charge.epoch}`)]
-      : h("b.bad", {}, "Nobody is in charge"), c.leader === null && h("span.bad", {}, " · replica ", c.seen_by, " knows no leader")),
-    h("table", {}, h("thead", {}, h("tr", {}, ["Replica", "Role", "Behind by", "Answers", ""].map(t => h("th", { scope: "col" }, t)))),
+    h("p", {}, charge ? [h("b", {}, `Replica ${charge.node} is in charge`), ` (for ${clock(since(charge.since_ms, "kitchen"))})`, h("span.soft", {}, ` · epoch ${charge.epoch}`)]
+      : h("b.bad", {}, "No replica is in charge"), c.leader === null && h("span.bad", {}, " · replica ", c.seen_by, " sees no leader")),
+    h("table", {}, h("thead", {}, h("tr", {}, ["Replica", "Role", "Behind by", "Status", ""].map(t => h("th", { scope: "col" }, t)))),
       h("tbody", {}, c.members.map(member))),
-    c.storage.low && h("p.bad", {}, "The disk of this replica is nearly full: no new orders."),
+    c.storage.low && h("p.bad", {}, "The disk of this replica is nearly full. Free some space. While it is in charge, the kitchen accepts no new orders."),
     brokers(),
-    !isMember() && h("p.warn", {}, `The replicas do not know this page's address, ${location.host}: open it at ${c.members.map(m => m.api).filter(Boolean).join(" or ")} to be led on when this replica dies.`),
-    h("h3", {}, "Who took charge, and when"),
+    !isMember() && h("p.warn", {}, `If this replica fails, the page stops working at this address (${location.host}). Open it at ${c.members.map(m => m.api).filter(Boolean).join(" or ")} instead.`),
+    h("h3", {}, "Replicas in charge, latest first"),
     h("ul.plain", {}, store.failovers.map(f => h("li", { key: f.epoch }, h("time", {}, new Date(f.at).toLocaleTimeString()), ` replica ${f.node} `, h("small.soft", {}, `epoch ${f.epoch}`)))),
     ...backend(),
   ].filter(Boolean);
@@ -28,31 +28,31 @@ export function cluster() {
 function member(m) {
   const ready = store.ready.get(m.node), role = store.cluster.leader === m.node ? "leader" : m.role;
   const lag = store.led?.members?.find(x => x.node === m.node)?.lag;
-  const reads = store.cluster.seen_by === m.node ? " · this page reads here" : "";
-  const answer = ready ? h("span.good", {}, "ready") : ready === false ? h("span.warn", {}, "not ready") : isMember() ? h("span.bad", {}, "no answer") : h("span.soft", {}, "not asked");
+  const reads = store.cluster.seen_by === m.node ? " · used by this page" : "";
+  const answer = ready ? h("span.good", {}, "ready") : ready === false ? h("span.warn", {}, "not ready") : isMember() ? h("span.bad", {}, "no response") : h("span.soft", {}, "unknown");
   return h("tr", { key: m.node }, h("td", {}, h("b", {}, String(m.node)), " ", h("small.soft", {}, m.api ?? "")), h("td", { class: ready === null ? "soft" : tone(role) }, role),
     h("td", { class: lag > 100 ? "bad" : "" }, lag === undefined || lag === null ? "?" : amount(lag, "entry", "entries")), h("td", {}, answer, h("small.soft", {}, reads)),
-    h("td", {}, role !== "leader" && may("/v1/cluster/transfer") && h("button.quiet", { onclick: () => transfer(m.node), "aria-label": `hand leadership over to replica ${m.node}` }, "Hand over")));
+    h("td", {}, role !== "leader" && may("/v1/cluster/transfer") && h("button.quiet", { onclick: () => transfer(m.node), "aria-label": `put replica ${m.node} in charge` }, "Put in charge")));
 }
 
-/** Only the replica in charge speaks of its brokers. */
+/** Returns the state of the message brokers. Only the replica in charge reports it. */
 function brokers() {
   const all = store.led?.tenure?.brokers ?? [], away = all.filter(b => !b.connected);
-  return all.length > 0 && h("p.soft", {}, `Brokers: ${all.length - away.length} of ${all.length} connected`, away.length > 0 && h("span.bad", {}, ` · away: ${away.map(b => b.url).join(", ")}`));
+  return all.length > 0 && h("p.soft", {}, `Message brokers: ${all.length - away.length} of ${all.length} connected`, away.length > 0 && h("span.bad", {}, ` · not connected: ${away.map(b => b.url).join(", ")}`));
 }
 
 function backend() {
   const k = store.kitchen, b = k?.backend;
   if (!b) return [];
   const lease = left(b.lease_left_ms, "kitchen");
-  return [h("h3", {}, "The main backend"),
-    h("p", {}, lease > 0 ? [h("b.good", {}, clock(lease)), " of the lease left"] : h("b.bad", {}, "The lease is over: its orders are not begun"),
-      ` · ${amount(k.feed_waiting, "outcome")} waiting · configuration ${b.configuration}`),
-    b.configuration_refused && h("p.warn", {}, `Refused of it: ${b.configuration_refused}`),
-    b.outcomes_dropped > 0 && h("p.bad", {}, `${b.outcomes_dropped} outcomes were dropped: look after the link`)];
+  return [h("h3", {}, "Main backend"),
+    h("p", {}, lease > 0 ? ["If contact is lost, its orders can still be started for ", h("b.good", {}, clock(lease))] : h("b.bad", {}, "No contact for too long: its orders can't be started"),
+      ` · ${amount(k.feed_waiting, "result")} to send · configuration version ${b.configuration}`),
+    b.configuration_refused && h("p.warn", {}, `This kitchen rejected part of the configuration: ${b.configuration_refused}`),
+    b.outcomes_dropped > 0 && h("p.bad", {}, `${b.outcomes_dropped} results were lost before they could be sent. Check the connection to the backend.`)];
 }
 
-/** How the page itself is linked. */
+/** Returns the state of the page's own connection. */
 export function linked() {
   const for_ms = performance.now() - link.since, old = performance.now() - store.readAt;
   if (uncontrolledSince()) return h("span.pill.bad", {}, `replica ${store.cluster?.seen_by ?? "…"} is cut off`);

@@ -1,9 +1,9 @@
-// Turns plain descriptions of elements into the document, and changes only what differs: focus, open menus and selections stay where
-// they are when the page is drawn ten times a second. Everything is set as text: what a client wrote can't become markup.
+// Updates the document from plain descriptions of elements, and changes only what is different. So the focus, open menus and selections are
+// preserved, even though the page is redrawn up to ten times a second. All values are inserted as text, so data from clients can't become markup.
 
 const SVG = "http://www.w3.org/2000/svg";
 
-/** An element to be: `h("button.small", { onclick, key }, "Hold")`. Children that are null or false are left out. */
+/** Describes an element: `h("button.small", { onclick, key }, "Hold")`. Children that are null or false are omitted. */
 export function h(name, props, ...children) {
   const [tag, ...classes] = name.split(".");
   const all = { ...props };
@@ -11,7 +11,7 @@ export function h(name, props, ...children) {
   return { tag, props: all, children: children.flat(5).filter(c => c !== null && c !== undefined && c !== false) };
 }
 
-/** Makes the children of `parent` what is described. */
+/** Changes the children of `parent` to match the descriptions. */
 export function patch(parent, wanted) {
   const keyed = new Map();
   for (const node of parent.childNodes) if (node.made?.props.key !== undefined) keyed.set(node.made.props.key, node);
@@ -29,7 +29,7 @@ export function patch(parent, wanted) {
   }
 }
 
-/** The node that is already there for this description, if any. */
+/** Returns the existing node for this description, or null. */
 function fitting(want, place, keyed) {
   if (typeof want !== "object") return place?.nodeType === Node.TEXT_NODE ? place : null;
   if (want.props.key !== undefined) {
@@ -62,7 +62,7 @@ function update(node, want) {
 function set(node, name, value) {
   if (name === "key") return;
   if (name.startsWith("on") || name === "disabled" || name === "hidden" || name === "required") node[name] = value;
-  // Through the object model: the policy of this page forbids style attributes.
+  // The content security policy forbids style attributes, so styles are set through the object model.
   else if (name === "style") for (const [key, v] of Object.entries(value ?? {})) node.style.setProperty(key, v);
   else if (value === null || value === undefined || value === false) node.removeAttribute(name);
   else node.setAttribute(name, value === true ? "" : value);

@@ -1,46 +1,50 @@
-// The link to the kitchen: requests, and the stream of events, at one replica, and at another one when that stays away.
+// The connection to one replica: requests and the event stream. If that replica fails, the page switches to another one.
 //
-// Nothing here knows what the kitchen is. The page was loaded from one replica; the others are learned from /v1/cluster (store.js) and
-// answer this page because its origin is the address of a member (crates/controller/src/http/origin.rs).
+// The page is loaded from one replica, and gets the addresses of the others from /v1/cluster (store.js). They accept the page's requests,
+// because its origin is the address of a member (crates/controller/src/http/origin.rs).
 
 import { access, enter, headers, refused } from "./access.js";
 
-/** Where the page reads at present, and how that goes. `skew` is the kitchen's clock minus the browser's. */
+/** The current replica and the state of the connection. `skew` is the kitchen's clock minus the browser's clock, in ms. */
 export const link = { at: location.origin, state: "connecting", since: performance.now(), moves: 0, skew: 0 };
 
 const PROBE_MS = 1_000;
 const READ_MS = 5_000;
-/** A stream says where it is every ten seconds. One that does not is dead, whatever the socket says. */
+/** Time without any data after which the stream is considered dead. A replica sends something at least every ten seconds. */
 const SILENCE_MS = 15_000;
 
 let others = [];
 let known = [];
 let stream = null;
 
-/** The addresses of the other replicas, from the cluster's members. */
+/** Stores the addresses of the replicas, from the list of the cluster's members. */
 export function learn(members) {
   known = members.filter(m => m.api).map(m => (m.api.includes("://") ? m.api : `${location.protocol}//${m.api}`).replace(/\/$/, ""));
   others = [...new Set([location.origin, ...known])];
 }
 
-/** False if this page was opened under a name by which the kitchen's members do not know each other: they won't answer it. */
+/** Returns false if the address of the page is not the address of a member. The other replicas then reject the page's requests. */
 export const isMember = () => known.length === 0 || known.includes(location.origin);
 
-/** One request. Throws an Error with a sentence for people, and `problem` where there is one. */
+/** Sends a request. Throws an Error with a human-readable message, and with the problem document as `problem` if there is one. */
 export async function ask(path, { at = link.at, body, limitMs = READ_MS } = {}) {
   const options = { signal: AbortSignal.timeout(limitMs), cache: "no-store", headers: headers() };
   if (body) Object.assign(options, { method: "POST", headers: headers({ "content-type": "application/json" }), body: JSON.stringify(body) });
   const answer = await fetch(at + path, options);
-  // The stream is looked for anew, and that asks for a token.
+  // The token is no longer valid. When the page reconnects, it asks for a new one.
   if (answer.status === 401) { refused(); leave(); }
   const date = Date.parse(answer.headers.get("date") ?? "");
   if (date && Math.abs(date - Date.now() - link.skew) > 1_500) link.skew = date - Date.now();
-  const json = await answer.json().catch(() => ({}));
-  if (!answer.ok) throw Object.assign(new Error(json.detail || json.title || answer.statusText), { problem: json, status: answer.status });
-  return { json, index: Number(answer.headers.get("brigade-index")) };
+  if (!answer.ok) {
+    const problem = await answer.json().catch(() => ({}));
+    throw Object.assign(new Error(problem.detail || problem.title || answer.statusText), { problem, status: answer.status });
+  }
+  // Fails if the connection was cut in the middle of the response. Such a response must not be treated as empty.
+  const text = await answer.text();
+  return { json: text ? JSON.parse(text) : {}, index: Number(answer.headers.get("brigade-index")) };
 }
 
-/** Whether a replica says that it should be asked: true, false with an answer, null without one. */
+/** Returns true if a replica is ready, false if it responds that it is not, and null if it does not respond. */
 export async function isReady(at) {
   try {
     return (await fetch(`${at}/readyz`, { signal: AbortSignal.timeout(PROBE_MS), cache: "no-store" })).ok;
@@ -49,7 +53,7 @@ export async function isReady(at) {
   }
 }
 
-/** The replica to read at: the present one if it is ready, else another one, else any that answers, for what it last heard. */
+/** Chooses a replica: the current one if it is ready, otherwise another ready one, otherwise any that responds, even if its data is old. */
 async function choose() {
   let answering = null;
   for (const at of [link.at, ...others.filter(o => o !== link.at)]) {
@@ -60,44 +64,45 @@ async function choose() {
   return { at: answering, how: "&consistency=stale" };
 }
 
-function become(state) {
+function setState(state) {
   if (link.state !== state) link.since = performance.now();
   link.state = state;
 }
 
-/** Ends the present stream: the replica seems dead or cut off, and the next one is looked for. */
+/** Closes the event stream, because the replica seems to be dead or cut off. `follow` then chooses a replica again. */
 export const leave = () => stream?.abort();
 
 /**
- * Follows the kitchen for ever. `whence()` is called with each new link and returns the log index to go on from; `told(entry)` with each entry.
+ * Follows the kitchen's events indefinitely. For each new connection, calls `startIndex()` to get the log index after which to continue. Calls
+ * `handleEntry(entry)` for each log entry.
  */
-export async function follow({ whence, told }) {
+export async function follow({ startIndex, handleEntry }) {
   for (;;) {
     const { at, how } = await choose();
     if (at) {
       if (at !== link.at) link.moves += 1;
       link.at = at;
       try {
-        if (!access.in) become("closed");
+        if (!access.in) setState("signing in");
         await enter(at);
-        await read(`${at}/v1/events?after=${await whence()}${how}`, told);
+        await read(`${at}/v1/events?after=${await startIndex()}${how}`, handleEntry);
       } catch {
-        // What broke does not matter: the answer is to look for a replica again.
+        // Whatever the reason is, choose a replica again.
       }
     }
-    become("searching");
+    setState("reconnecting");
     await new Promise(resolve => setTimeout(resolve, 250));
   }
 }
 
-/** Reads one stream to its end. Not an EventSource: that hides the status, and the silence of a frozen replica. */
-async function read(url, told) {
+/** Reads one event stream until it ends. An EventSource would not reveal the HTTP status, or that a replica has frozen. */
+async function read(url, handleEntry) {
   stream = new AbortController();
   const opening = setTimeout(leave, READ_MS);
   const answer = await fetch(url, { signal: stream.signal, cache: "no-store", headers: headers({ accept: "text/event-stream" }) });
   clearTimeout(opening);
   if (!answer.ok) throw Object.assign(new Error(answer.statusText), { status: answer.status });
-  become("live");
+  setState("live");
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {
     const silence = setTimeout(leave, SILENCE_MS);
@@ -105,13 +110,13 @@ async function read(url, told) {
     if (done) return;
     const messages = (rest + value).split("\n\n");
     rest = messages.pop();
-    for (const message of messages) hear(message, told);
+    for (const message of messages) handleMessage(message, handleEntry);
   }
 }
 
-function hear(message, told) {
+function handleMessage(message, handleEntry) {
   if (message.startsWith("event: gone")) throw new Error("this replica no longer has these events");
-  if (message.startsWith("event: cut-off")) throw new Error("this replica no longer hears the others");
+  if (message.startsWith("event: cut-off")) throw new Error("this replica is cut off from the others");
   const data = message.split("\n").find(line => line.startsWith("data:"));
-  if (data) told(JSON.parse(data.slice(5)));
+  if (data) handleEntry(JSON.parse(data.slice(5)));
 }

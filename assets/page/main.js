@@ -1,4 +1,4 @@
-// Starts the page, and draws it: at most ten times a second, however many events come, and four times when none do, as countdowns run.
+// Starts the page and redraws it: at most ten times a second, and at least four times a second, to update the countdowns.
 
 import { access, may, who } from "./access.js";
 import { aboutKitchen, aboutZones } from "./actions.js";
@@ -9,7 +9,7 @@ import { h, patch } from "./dom.js";
 import { line, summary } from "./line.js";
 import { follow, link } from "./link.js";
 import { ended, incidents, orders, ready } from "./orders.js";
-import { listeners, pump, sample, store, told, whence } from "./store.js";
+import { handleEntry, listeners, pump, sample, startIndex, store } from "./store.js";
 import { wall } from "./wall.js";
 import { plain } from "./words.js";
 
@@ -17,13 +17,13 @@ const at = id => document.getElementById(id);
 const DRAW_MS = 100;
 const OLD_MS = 5_000;
 
-/** For tests and for who looks after the page: what came, what was drawn, and how far the drawing was behind the kitchen's clock. */
+/** Figures for tests and troubleshooting: events, redraws, and the delay of the latest event according to the kitchen's clock. */
 const counts = (globalThis.brigade = { link, store, draws: 0, behindMs: 0, drawMs: 0 });
 
 let waits = false;
 let drawn = -Infinity;
 
-/** Something changed: it is drawn with whatever else changes until the next frame that may be drawn. */
+/** Schedules a redraw, unless one is already scheduled. */
 function changed() {
   if (waits) return;
   waits = true;
@@ -55,11 +55,11 @@ function drawPage() {
   }
 }
 
-/** How it is shown: whole, for hands at a tablet, or for eyes at a wall. `?view=wall` is for screens that can't be told a fragment. */
+/** Returns the view: full page, tablet, or wall screen. `?view=wall` is for screens that can't open an address with a #. */
 const view = () => (["#tablet", "#wall"].includes(location.hash) ? location.hash.slice(1) : location.hash === "" && new URLSearchParams(location.search).get("view") === "wall" ? "wall" : "whole");
 const isTablet = () => view() === "tablet";
 
-const VIEWS = [["whole", "#whole", "Whole page"], ["tablet", "#tablet", "Tablet"], ["wall", "#wall", "Wall"]];
+const VIEWS = [["whole", "#whole", "Full page"], ["tablet", "#tablet", "Tablet"], ["wall", "#wall", "Wall"]];
 
 function head() {
   const k = store.kitchen;
@@ -72,7 +72,7 @@ function head() {
     h("nav.row", { "aria-label": "Kitchen" },
       may("/v1/kitchen/hold") && h("button.danger", { onclick: () => aboutKitchen(held ? "resume" : "hold") }, held ? "Resume all" : "Hold all"),
       may("/v1/kitchen/hold") && zones.length > 0 && h("button", { onclick: () => aboutZones(zones) }, "Zones"),
-      may("/v1/kitchen/drain") && h("button", { onclick: () => aboutKitchen(k.draining ? "undrain" : "drain") }, k.draining ? "Take orders again" : "Take no orders"),
+      may("/v1/kitchen/drain") && h("button", { onclick: () => aboutKitchen(k.draining ? "undrain" : "drain") }, k.draining ? "Accept new orders" : "Stop new orders"),
       ...VIEWS.filter(([name]) => name !== view()).map(([name, href, text]) => h("a", { key: name, href }, text)))].filter(Boolean);
 }
 
@@ -86,24 +86,24 @@ function fault() {
     if (at("fault").textContent !== said) at("fault").textContent = said;
     return;
   }
-  // Who waits for a token knows why nothing comes.
+  // No warning is needed while the token dialog is open.
   at("fault").hidden = old < OLD_MS || !access.in;
   document.body.classList.toggle("old", old >= OLD_MS || !access.in);
-  // A moment and not a span: what is read aloud must not change each second.
-  const when = new Date(Date.now() - old).toLocaleTimeString(), text = `No replica has answered since ${when}: what you see is old. The page goes on by itself.`;
+  // The text contains the time of day instead of a duration: screen readers read it aloud, so it must not change every second.
+  const when = new Date(Date.now() - old).toLocaleTimeString(), text = `No connection since ${when}. This page shows old data. It will reconnect automatically.`;
   if (old >= OLD_MS && at("fault").textContent !== text) at("fault").textContent = text;
 }
 
-function turn() {
+function switchView() {
   for (const name of ["tablet", "wall"]) document.body.classList.toggle(name, view() === name);
   changed();
 }
 
 listeners.changed = changed;
-addEventListener("hashchange", () => { turn(); scrollTo(0, 0); });
-turn();
+addEventListener("hashchange", () => { switchView(); scrollTo(0, 0); });
+switchView();
 setInterval(changed, 250);
 setInterval(pump, 50);
 setInterval(sample, 5_000);
 watch();
-follow({ whence, told: entry => { told(entry); counts.behindMs = Date.now() + link.skew - Date.parse(entry.at); pump(); } });
+follow({ startIndex, handleEntry: entry => { handleEntry(entry); counts.behindMs = Date.now() + link.skew - Date.parse(entry.at); pump(); } });

@@ -1,16 +1,16 @@
-// What the page knows of the kitchen. An event only says that something changed: what is shown is always read, from the replica that
-// sent the event, so that nothing is reckoned here that the kitchen reckons. Reads are spaced, however many events come.
+// The page's data about the kitchen. An event only triggers a read, and the page shows the result of that read. So the page does not need to
+// repeat the kitchen's calculations. Reads go to the replica that sent the event, and each kind of read has a minimum interval.
 
 import { access } from "./access.js";
 import { ask, leave, learn, link } from "./link.js";
 
 export const store = { why: new Map(), pizzas: new Map(), ready: new Map(), failovers: [], history: [], last: null, events: 0, readAt: performance.now() };
 
-/** Called when something is to be drawn again; main.js sets it. */
+/** `changed` is called when the page must be redrawn. main.js sets it. */
 export const listeners = { changed: () => {} };
 
 const STALE = "consistency=stale";
-/** What is read, how soon after an event, how often without one (in ms), and by which events. */
+/** The reads. `gap` is the minimum interval, and `idle` the interval without events, in ms. `wakes` matches the events that trigger the read. */
 const READS = [
   { name: "kitchen", path: `/v1/kitchen?${STALE}`, gap: 500, idle: 2_000, wakes: /order|pizza|device|kitchen|charge|incident/ },
   { name: "devices", path: `/v1/devices?${STALE}`, gap: 200, idle: 2_000, wakes: /attempt|device|pizza|escalated|kitchen|incident/ },
@@ -26,22 +26,22 @@ const READS = [
   { name: "strays", read: findStrays, gap: 500, idle: 1_500, wakes: /$^/ },
 ].map(read => ({ ...read, asked: -Infinity, waits: true, runs: false }));
 
-/** How long until (or since) something, counted on from the moment it was read. */
+/** `left` returns the time until an event, and `since` the time since an event, in ms. Both take into account how long ago the value was read. */
 export const left = (ms, name) => ms - (performance.now() - (store[`${name}At`] ?? performance.now()));
 export const since = (ms, name) => ms + (performance.now() - (store[`${name}At`] ?? performance.now()));
 
-/** With each new link everything is read again; the stream goes on where it broke, if there was one. */
-export async function whence() {
+/** Prepares for a new connection: triggers all reads, and returns the log index after which the event stream continues. */
+export async function startIndex() {
   for (const read of READS) Object.assign(read, { waits: true, runs: false });
   const after = store.last ?? (await ask(`/v1/kitchen?${STALE}`)).index;
-  // If the replica no longer has what follows this index, the next try begins at what is there then.
+  // If the replica no longer has the events after this index, the next attempt starts at the replica's current index.
   store.last = null;
   pump();
   return after;
 }
 
-/** An entry of the log. */
-export function told(entry) {
+/** Handles the events of a log entry. */
+export function handleEntry(entry) {
   store.last = entry.index;
   store.events += entry.events.length;
   store.heard = entry.at;
@@ -51,7 +51,7 @@ export function told(entry) {
   }
 }
 
-/** Starts what is due; main.js calls it often. */
+/** Starts the reads that are due. main.js calls this every 50 ms. */
 export function pump() {
   if (!access.in) return;
   const now = performance.now();
@@ -68,7 +68,7 @@ async function start(read, now) {
     else {
       const asked = performance.now();
       const { json } = await ask(read.path);
-      // Half of the way there and back: countdowns are reckoned from when the replica looked.
+      // The replica read its state about halfway through the round trip. Countdowns start at that time.
       store[`${read.name}At`] = (asked + performance.now()) / 2;
       store[read.name] = json.items ?? json;
       if (read.name === "kitchen") noteCharge(json.in_charge);
@@ -76,13 +76,13 @@ async function start(read, now) {
     }
     if (link.state === "live") store.readAt = performance.now();
   } catch {
-    // The stream notices a dead replica, and the age of what is shown is on the page.
+    // Nothing to do: if the replica is dead, the event stream ends, and if the data is old, the page shows a warning.
   }
   read.runs = false;
   listeners.changed();
 }
 
-/** Who is in charge now, also if it happened before the page was opened, or while it had no link. */
+/** Adds the replica in charge to the history if the page missed the event, because it was not open or not connected at the time. */
 function noteCharge(charge) {
   if (!charge || store.failovers.some(f => f.epoch >= charge.epoch)) return;
   const at = new Date(Date.now() + link.skew - charge.since_ms).toISOString();
@@ -91,7 +91,7 @@ function noteCharge(charge) {
 
 let doubts = 0;
 
-/** The cluster as our replica sees it; how far the others are only the leader knows. It is also the pulse of our replica. */
+/** Reads the cluster's state, and the lag of each replica, which only the leader knows. Also checks that the connected replica responds. */
 async function readCluster() {
   try {
     const { json } = await ask("/v1/cluster", { limitMs: 1_000 });
@@ -102,7 +102,7 @@ async function readCluster() {
     doubts += 2;
     throw error;
   } finally {
-    // Frozen twice, or for longer than an election takes without a leader: another replica may know more.
+    // Try another replica after two failed reads, or after four reads without a leader, which take longer than an election.
     if (doubts >= 4) leave();
     if (doubts >= 4) doubts = 0;
   }
@@ -111,7 +111,7 @@ async function readCluster() {
   store.led = leader ? (await ask("/v1/cluster", { at: leader[1], limitMs: 1_000 }).catch(() => ({}))).json : store.cluster;
 }
 
-/** Why each device that does nothing does nothing; one that only holds a pizza does nothing either. */
+/** Reads why each idle device is idle. A device that only holds a pizza is also considered idle. */
 async function explainIdle() {
   const works = d => d.state === "BUSY" && d.lanes.every(l => !l.content || l.attempts.length);
   const idle = (store.devices ?? []).filter(d => !works(d) && d.standing !== "RETIRED").slice(0, 40);
@@ -122,7 +122,7 @@ async function explainIdle() {
   }
 }
 
-/** Pizzas that a device has and whose order is not among those that were read. */
+/** Reads the pizzas that are on a device, but not in the list of open orders. */
 async function findStrays() {
   const held = (store.devices ?? []).flatMap(d => d.lanes.map(l => l.content)).filter(id => id && id !== "unknown");
   const known = new Set((store.open ?? []).flatMap(o => o.pizzas.map(p => p.id)));
@@ -136,7 +136,7 @@ async function findStrays() {
 
 const SAMPLES = 720;
 
-/** One point of the chart, every five seconds; an hour is kept. */
+/** Adds a point to the charts. main.js calls this every five seconds. Points are kept for an hour. */
 export function sample() {
   if (!store.kitchen || link.state !== "live") return;
   const rate = store.kitchen.rate;

@@ -1,4 +1,4 @@
-// The wall: the line and the orders in type that is read from two metres, and nothing that needs a hand. What it can't show whole it counts.
+// The wall screen: devices and orders, readable from two metres, without buttons. If some do not fit, it shows how many more there are.
 
 import { ahead, idPizzas } from "./line.js";
 import { h } from "./dom.js";
@@ -7,15 +7,15 @@ import { amount, clock, countdown, plain, tone } from "./words.js";
 
 const KINDS = ["robot.before_oven", "oven", "robot.after_oven", "human", "camera"];
 const TILES_MAX = 20, READY_MAX = 4;
-/** A column of a screen of 1280 x 800 takes so many lines of this size. */
+/** Number of text lines that fit into the orders column on a screen with 1280 x 800 pixels. */
 const LINES = 8;
-const SHORT = { QUARANTINED: "out", MAINTENANCE: "service", SUSPECT: "silent?" };
+const SHORT = { QUARANTINED: "faulty", MAINTENANCE: "service", SUSPECT: "silent" };
 
 export function wall() {
-  if (!store.devices) return [h("p.wall-word", {}, "Asking the replica…")];
+  if (!store.devices) return [h("p.wall-word", {}, "Loading…")];
   const pizzas = idPizzas();
   const here = store.devices.filter(d => d.standing !== "RETIRED").sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
-  // A camera that works needs nobody's eye.
+  // Cameras are shown only if they have failed.
   const shown = here.filter(d => d.kind !== "camera" || tone(d.state) === "bad");
   const columns = shown.length > 12 ? 4 : shown.length > 4 ? 3 : 2;
   return [
@@ -25,9 +25,9 @@ export function wall() {
   ];
 }
 
-/** A device: its name, and the one thing about it that matters now. */
+/** Returns the tile for a device: its name, and the most important fact about it. */
 function tile(d, pizzas) {
-  const word = d.state === "SUSPENDED" ? (d.kind === "human" ? "away" : "by hand") : SHORT[d.state] ?? plain(d.state);
+  const word = d.state === "SUSPENDED" ? (d.kind === "human" ? "away" : "manual") : SHORT[d.state] ?? plain(d.state);
   const bad = ["bad", "warn"].includes(tone(d.state)), slots = d.lanes.filter(l => l.content || l.attempts.length).slice(0, 2);
   return h("article.tile", { key: d.id, class: tone(d.state) }, h("span.tile-name", {}, d.id),
     ...(bad ? [h("b.tile-word", { key: "state" }, word)]
@@ -42,29 +42,29 @@ function doing(d, l, pizzas) {
     const burns = ahead(pizza, pizza.burns_in_ms ?? pizza.baked_in_ms);
     return h("div.bad", { key: l.lane }, h("b.tile-count", {}, countdown(burns)), h("span.tile-what", {}, "take it out"));
   }
-  const step = l.incident ? `question ${l.incident}` : attempt ? attempt[2].split("-")[0] : "holds";
+  const step = l.incident ? `question ${l.incident}` : attempt ? attempt[2].split("-")[0] : "holding";
   return h("div", { key: l.lane }, h("b.tile-word", {}, step), h("span.tile-what", {}, pizza?.recipe ?? ""));
 }
 
-/** What waits for a person: he answers it at a tablet. */
+/** Returns the number of open questions. People answer them on a tablet. */
 function questions() {
   const n = (store.incidents ?? []).length;
-  return n > 0 && h("p.wall-question", { key: "questions" }, amount(n, "question"), " wait".concat(n === 1 ? "s" : ""));
+  return n > 0 && h("p.wall-question", { key: "questions" }, amount(n, "question"));
 }
 
 function ready() {
   const all = store.handout ?? [];
   return h("div", { key: "ready" }, h("h2", {}, "Ready", h("small.soft", {}, all.length ? ` ${all.length}` : "")),
-    all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(o => h("li", { key: o.id }, o.id))) : h("p.wall-word.soft", {}, "nothing"));
+    all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(o => h("li", { key: o.id }, o.id))) : h("p.wall-word.soft", {}, "none"));
 }
 
-/** How many lines are left for what is due: ready orders with short names stand side by side. */
+/** Returns the number of text lines left for open orders. Ready orders with short IDs take half a line each. */
 function lines() {
   const ready = (store.handout ?? []).slice(0, READY_MAX), side = ready.some(o => o.id.length > 8) ? 1 : 2;
   return LINES - Math.max(1, Math.ceil(ready.length / side)) - ((store.incidents ?? []).length > 0 ? 1 : 0);
 }
 
-/** The orders that are due first; late ones first of all. */
+/** Returns the open orders by promised time, late ones first. */
 function next() {
   const open = [...(store.open ?? [])].sort((a, b) => a.promised_in_ms - b.promised_in_ms);
   const more = (store.kitchen?.open_orders ?? open.length) - Math.min(open.length, lines());

@@ -1,5 +1,5 @@
-//! A line of devices that do at once what a real one does after a while, and a kitchen that is kept full: for measuring `apply`.
-#![allow(dead_code, reason = "each bench uses a part of it")]
+//! Measures `apply` in a kitchen that always has a fixed number of open pizzas. Its simulated devices are faster than real ones.
+#![allow(dead_code, reason = "each benchmark uses only a part")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -12,34 +12,34 @@ use brigade::kitchen::{
     InstructionId, Kitchen, Mode, NewOrder, Op, Recipe, Report, Rules, Task, TaskReport, TaskState,
 };
 
-/// A device that does at once what it is told, one state after the other.
-struct Quick {
+/// A simulated device, which advances each task by at most one state per round.
+struct QuickDevice {
     rev: u64,
     forgot: bool,
     known: BTreeSet<InstructionId>,
     tasks: BTreeMap<AttemptId, (Task, TaskState, u64, bool)>,
 }
 
-/// A kitchen with its line.
+/// A kitchen with its simulated devices.
 pub struct Bench {
     pub kitchen: Kitchen,
-    /// So many pizzas are open all the time.
+    /// Number of pizzas that are open at any time.
     open: u32,
     now: u64,
     index: u64,
     orders: u64,
-    /// Time in `apply`.
+    /// Total time spent in `apply`.
     pub spent: Duration,
     pub applied: u64,
     pub bytes: u64,
-    /// Time of each entry at which a robot before the ovens had nothing to do and pizzas waited: a whole scheduling pass.
+    /// Time spent on each entry that needed a full scheduling pass, because a robot before the ovens was idle.
     pub passes: Vec<Duration>,
-    devices: BTreeMap<DeviceId, Quick>,
+    devices: BTreeMap<DeviceId, QuickDevice>,
     holds: BTreeMap<(DeviceId, u8), Content>,
 }
 
 impl Bench {
-    /// Robots before the ovens, ovens, robots after them, cameras; and how many pizzas are kept open.
+    /// Creates a kitchen with the given numbers of before-oven robots, ovens, after-oven robots and cameras. `run` keeps `open` pizzas open.
     pub fn new([before, ovens, after, cameras]: [u8; 4], open: u32) -> Self {
         let mut bench = Self {
             kitchen: Kitchen::default(),
@@ -56,7 +56,7 @@ impl Bench {
         };
         bench.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         bench.apply(Command::RaiseRules { to: Rules::NEWEST });
-        // However much is open, more is taken.
+        // Accept orders even if many are open.
         let settings = Settings { admit_late_ms: 30 * 24 * 3_600_000, ..Settings::default() };
         bench.apply(Command::Configure { settings });
         for recipe in built_in_menu() {
@@ -91,9 +91,11 @@ impl Bench {
             heartbeat_ms: 1_000,
             orphan_ms: 10_000,
         };
-        let device: DeviceId = id.parse().expect("an id");
-        self.devices
-            .insert(device.clone(), Quick { rev: 0, forgot: false, known: BTreeSet::new(), tasks: BTreeMap::new() });
+        let device: DeviceId = id.parse().expect("the device names are valid IDs");
+        self.devices.insert(
+            device.clone(),
+            QuickDevice { rev: 0, forgot: false, known: BTreeSet::new(), tasks: BTreeMap::new() },
+        );
         self.apply(Command::RecordFacts { device: device.clone(), boot: 1, facts });
         self.report(&device);
     }
@@ -128,7 +130,7 @@ impl Bench {
         self.kitchen.devices().any(is_idle)
     }
 
-    /// So many more entries.
+    /// Applies at least `entries` more entries.
     pub fn run(&mut self, entries: u64) {
         let end = self.applied + entries;
         while self.applied < end {
@@ -136,8 +138,8 @@ impl Bench {
                 self.place_order();
             }
             self.now += 100;
-            self.obey();
-            self.work();
+            self.deliver_instructions();
+            self.advance_tasks();
             if self.kitchen.next_deadline().is_some_and(|at| at <= self.now) {
                 self.apply(Command::DeadlinesDue);
             }
@@ -147,14 +149,14 @@ impl Bench {
     fn place_order(&mut self) {
         self.orders += 1;
         let menu = ["margherita", "funghi", "diavola", "marinara"];
-        let item = |n: u64| menu[((self.orders + n) % 4) as usize].parse().expect("an id");
+        let item = |n: u64| menu[((self.orders + n) % 4) as usize].parse().expect("the recipe names are valid IDs");
         let items = (0..1 + self.orders % 3).map(item).collect();
-        let id = format!("order-{}", self.orders).parse().expect("an id");
+        let id = format!("order-{}", self.orders).parse().expect("an order number is part of a valid ID");
         self.apply(Command::PlaceOrder(NewOrder { id, items, priority: 0, promise_ms: None }));
     }
 
-    /// Every device takes what is new in the outbox.
-    fn obey(&mut self) {
+    /// Delivers new instructions from the outbox to the devices.
+    fn deliver_instructions(&mut self) {
         for instruction in self.kitchen.outbox() {
             let Some(device) = self.devices.get_mut(&instruction.device) else { continue };
             if !device.known.insert(instruction.id) {
@@ -178,15 +180,15 @@ impl Bench {
         }
     }
 
-    /// Every device goes one state on with each of its tasks, and says so.
-    fn work(&mut self) {
+    /// Advances each task by at most one state, and sends a report from each device that changed.
+    fn advance_tasks(&mut self) {
         let ids: Vec<DeviceId> = self.devices.keys().cloned().collect();
         for id in ids {
             let attempts: Vec<AttemptId> = self.devices[&id].tasks.keys().copied().collect();
             let device = self.devices.get_mut(&id).expect("just listed");
             let mut changed = std::mem::take(&mut device.forgot);
             for attempt in attempts {
-                changed |= self.work_on(&id, attempt);
+                changed |= self.advance_task(&id, attempt);
             }
             if changed {
                 self.report(&id);
@@ -194,7 +196,8 @@ impl Bench {
         }
     }
 
-    fn work_on(&mut self, id: &DeviceId, attempt: AttemptId) -> bool {
+    /// Advances a task by at most one state. Returns true if the device has something new to report.
+    fn advance_task(&mut self, id: &DeviceId, attempt: AttemptId) -> bool {
         let now = self.now;
         let device = self.devices.get_mut(id).expect("a device of this line");
         let Some((task, state, end, accepted)) = device.tasks.get_mut(&attempt) else { return false };
@@ -203,7 +206,7 @@ impl Bench {
         match state {
             TaskState::Waiting => {
                 if task.action == Action::Bake && !self.holds.contains_key(&lane) {
-                    // Accepted: it says so once, and waits for the robot.
+                    // Report once that the oven has accepted the bake and is waiting for the pizza.
                     return !std::mem::replace(accepted, true);
                 }
                 *state = TaskState::Running;

@@ -1,16 +1,16 @@
-"""The best possible makespan of small kitchens, by a constraint solver, beside what the kitchen's own schedule needs.
+"""Computes the shortest possible makespan for small kitchens with a constraint solver, and compares it with that of the kitchen's own schedule.
 
     python3 -m venv venv && venv/bin/pip install ortools
     cargo bench --bench schedule -- optimum > instances.json
     venv/bin/python benches/optimum/solve.py instances.json
 
-A development tool: nothing of it runs in a kitchen, in tests or in CI. The rules are those of the kitchen, with no policy for lost
-robots and with times as planned:
-  - a robot before the ovens prepares a pizza and holds it until it is loaded;
-  - a slot is taken from the beginning of the load to the end of the unload;
-  - a robot after the ovens is taken from the beginning of the unload to the end of the finish;
-  - the unload begins within the window after the bake.
-Executors of one stage are alike, so that pizza n need not be looked at on any but the first n of them.
+This is a development tool: kitchens, tests and CI do not use it. The model follows the kitchen's rules, but keeps no reserve for failed robots,
+and every step takes exactly its planned time:
+  - A robot before the ovens prepares a pizza, and holds it until the pizza is in an oven.
+  - An oven slot is occupied from the start of the load to the end of the unload.
+  - A robot after the ovens is occupied from the start of the unload to the end of the finish.
+  - The unload starts within the window after the bake.
+The executors of a stage are interchangeable, so the solver only needs to consider the first n executors for pizza n.
 """
 
 import argparse
@@ -21,7 +21,7 @@ from ortools.sat.python import cp_model
 
 
 class Stage:
-    """So many executors, each of which does one thing at a time."""
+    """The executors of one stage: robots or oven slots. Each handles one pizza at a time."""
 
     def __init__(self, model, count):
         self.model = model
@@ -29,7 +29,7 @@ class Stage:
         self.executors = [[] for _ in range(count)]
 
     def occupy(self, start, span, end):
-        """One of the executors is taken from start to end."""
+        """Occupies one of the executors from start to end."""
         interval = self.model.new_interval_var(start, span, end, "")
         pizza = len(self.all)
         self.all.append(interval)
@@ -43,14 +43,14 @@ class Stage:
     def close(self):
         for executor in self.executors:
             self.model.add_no_overlap(executor)
-        # Follows from the above, and is what the solver reasons with first.
+        # This constraint follows from those above, but helps the solver.
         self.model.add_cumulative(self.all, [1] * len(self.all), len(self.executors))
 
 
 def best_makespan(instance, limit_s):
-    """Makespan of the best schedule found, and a bound below which there is none, in milliseconds."""
+    """Returns the makespan of the best schedule found, and a proven lower bound, both in milliseconds."""
     transfer, window = instance["transfer_ms"], instance["window_ms"]
-    # The kitchen's schedule is one: a better one is asked for. If there is none at all, the kitchen broke a rule of this model.
+    # The kitchen's own schedule is a solution, so its makespan is the upper limit. If the model has no solution, the kitchen's schedule breaks one of the rules.
     horizon = instance["off_ms"]
     model = cp_model.CpModel()
     makespan = model.new_int_var(instance["bound_ms"], horizon, "makespan")
@@ -78,8 +78,8 @@ def best_makespan(instance, limit_s):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("instances", help="the JSON that `cargo bench --bench schedule -- optimum` writes")
-    parser.add_argument("--limit", type=float, default=60, help="seconds for each instance")
+    parser.add_argument("instances", help="JSON file from `cargo bench --bench schedule -- optimum`")
+    parser.add_argument("--limit", type=float, default=60, help="maximum seconds for each instance (default: 60)")
     options = parser.parse_args()
     with open(options.instances, encoding="utf-8") as file:
         instances = json.load(file)["instances"]
@@ -87,9 +87,9 @@ def main():
     for instance in instances:
         best, proved = best_makespan(instance, options.limit)
         for policy in ("off_ms", "strict_ms"):
-            # A makespan below what is proved would mean that the model has a rule too many.
+            # A makespan below the proven bound would mean that the model is too strict.
             if instance[policy] < proved:
-                sys.exit(f"{instance['line']} seed {instance['seed']}: {policy} {instance[policy]} is below {proved}")
+                sys.exit(f"{instance['line']} seed {instance['seed']}: {policy} is {instance[policy]}, below the proven bound {proved}. The model is too strict")
         groups.setdefault((instance["line"], len(instance["jobs_ms"])), []).append((instance, best, proved))
     print("| line | pizzas | instances | proved optimal | bound / optimum | off / optimum | worst | strict / optimum | worst | burnt |")
     print("|---|---|---|---|---|---|---|---|---|---|")

@@ -1,7 +1,7 @@
-//! How good the schedule is, and what it costs: burnt and remade pizzas, time beside the limit, the time of a scheduling pass.
+//! Measures the schedule: burnt and remade pizzas, makespan divided by its lower bound, and the duration of a scheduling pass.
 //!
-//! `cargo bench --bench schedule`, or `make bench-schedule`; with a word, one part of it: `reference`, `shops`, `pass`, or `optimum`,
-//! which writes the small instances of benches/optimum as JSON with what the kitchen makes of them. Nothing here passes or fails.
+//! Run `cargo bench --bench schedule` or `make bench-schedule`. An argument selects one part: `reference`, `shops` or `pass`. `optimum`
+//! writes the instances for benches/optimum as JSON, with the kitchen's makespans. The benchmarks only print results, and can't fail.
 
 #[path = "../line/mod.rs"]
 mod line;
@@ -10,15 +10,15 @@ mod pass;
 mod sets;
 mod table;
 
-/// What is known of other ways to schedule the reference set, from an earlier model of the same line without noise or failures.
+/// Results of other scheduling policies for the reference set, from an earlier model without noise or failures.
 const BASELINE: &str = "\
 For comparison, the reference set without noise or failures (an earlier model, 150 pizzas):
-  pushing each pizza into any oven burns 3.3 % at 2/4/2, 44.6 % at 3/4/1, 4.1 % at 4/4/2, 11 % at 6/10/3;
-  reserving the exit before the entry burns none and needs 1.05, 1.11, 1.02, 1.08 x the bound.
+  loading each pizza into any free oven burns 3.3% of the pizzas at 2/4/2, 44.6% at 3/4/1, 4.1% at 4/4/2, 11% at 6/10/3;
+  reserving a robot for the unload before each load burns none, and takes 1.05, 1.11, 1.02, 1.08 times the bound.
 ";
 
 fn main() {
-    // Cargo passes --bench; the words that are left choose.
+    // Ignore options, because cargo passes --bench.
     let words: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();
     let wants = |part: &str| words.is_empty() || words.iter().any(|word| word == part);
     if words.iter().any(|word| word == "optimum") {
@@ -29,10 +29,10 @@ fn main() {
         pass::measure();
     }
     if wants("reference") {
-        table::print("Reference set, 150 pizzas at once, means of 12 seeds", &sets::reference());
+        table::print("Reference set, 150 pizzas ordered at the start, means of 12 seeds", &sets::reference());
         println!("{BASELINE}");
     }
     if wants("shops") {
-        table::print("Hybrid flow shops, all pizzas at once, means of 10 instances", &sets::shops());
+        table::print("Hybrid flow shops, all pizzas ordered at the start, means of 10 instances", &sets::shops());
     }
 }

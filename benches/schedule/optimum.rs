@@ -1,16 +1,16 @@
-//! The instances that benches/optimum solves exactly, with what the kitchen makes of them: one JSON object on standard output.
+//! Prints the instances for the solver in benches/optimum, with the kitchen's own makespans, as one JSON object.
 
 use brigade::kitchen::Settings;
 use brigade::kitchen::recipe::NMinusOne;
 use brigade::simulate::arrivals::{at_once, reference_menu};
 use brigade::simulate::{Plan, run};
 
-/// Lines, and how many pizzas the solver can still prove something about.
+/// Line layouts, each with two numbers of pizzas for which the solver is still fast enough.
 const SIZES: [(&str, [usize; 2]); 3] = [("1/2/1", [6, 8]), ("2/3/1", [6, 8]), ("2/4/2", [7, 9])];
-/// Instances of each size.
+/// Seeds for the instances of each size.
 const SEEDS: std::ops::Range<u64> = 0..5;
 
-/// Writes them.
+/// Writes the instances to standard output.
 pub fn write() {
     let mut instances = Vec::new();
     for (line, sizes) in SIZES {
@@ -24,7 +24,7 @@ pub fn write() {
 fn instance(line: &str, pizzas: usize, seed: u64) -> String {
     let menu = reference_menu(pizzas, seed + 100);
     let [off, strict] = [NMinusOne::Off, NMinusOne::Strict].map(|policy| {
-        let mut plan = Plan::new(line.parse().expect("the lines of the sets are lines"), menu.clone());
+        let mut plan = Plan::new(line.parse().expect("every line in SIZES is valid"), menu.clone());
         plan.arrivals = at_once(&menu, pizzas, Some(24 * 3_600_000));
         plan.settings = Settings { n_minus_one: policy, ..Settings::default() };
         run(&plan)

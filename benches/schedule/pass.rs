@@ -1,15 +1,15 @@
-//! What one scheduling pass costs, with 50 devices and ever more open pizzas: it must not grow with the queue.
+//! Measures one scheduling pass with 50 devices and 64 to 5,000 open pizzas. The time must not increase with the length of the queue.
 
 use std::time::Duration;
 
 use super::line::Bench;
 
-/// Robots before the ovens, ovens, robots after them, cameras.
+/// Numbers of before-oven robots, ovens, after-oven robots and cameras.
 const DEVICES: [u8; 4] = [12, 20, 12, 6];
 
-/// Measures and prints: entries at which a robot before the ovens had nothing to do, so that all of the schedule was decided anew.
+/// Prints the time for entries that were applied while a before-oven robot was idle, because these entries need a full scheduling pass.
 pub fn measure() {
-    println!("One entry with a whole scheduling pass, 50 devices, in microseconds");
+    println!("Time to apply one entry with a full scheduling pass, for 50 devices, in microseconds");
     println!(
         "{:>12} {:>8} {:>8} {:>8} {:>8} {:>8} {:>12}",
         "open pizzas", "passes", "p50", "p95", "p99", "max", "all entries"

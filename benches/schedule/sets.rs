@@ -1,32 +1,34 @@
-//! The instances: the reference set, and hybrid flow shops as the literature draws them.
+//! Instances for the benchmark: the reference set, and random hybrid flow shops as in the literature.
 
 use brigade::kitchen::Recipe;
 use brigade::simulate::arrivals::reference_menu;
 use brigade::simulate::chance::Chance;
 
-/// Instances of one kind, all for one line.
+/// Instances of the same kind, all for the same line.
 pub struct Set {
-    /// For people.
+    /// Name in the printed table.
     pub name: String,
-    /// The line.
+    /// The line, such as 2/4/2.
     pub line: &'static str,
-    /// The recipe of every pizza, for each instance.
+    /// For each instance, the recipe of every pizza.
     pub instances: Vec<Vec<Recipe>>,
 }
 
-/// The lines of the reference set. At the last two, robots compete for an oven.
+/// Lines of the reference set. In the last two, robots compete for ovens.
 const LINES: [&str; 6] = ["2/4/2", "3/4/1", "4/4/2", "6/10/3", "4/2/4", "6/3/6"];
 
-/// The reference set: prep 45 to 90 s, bake 150 to 270, finish 30 to 60, transfer 8 s, window 25 s.
+/// The reference set: prep 45 to 90 s, bake 150 to 270 s, finish 30 to 60 s, transfer 8 s, window 25 s.
 pub fn reference() -> Vec<Set> {
     let instances = || (0..12).map(|seed| reference_menu(150, seed)).collect();
     LINES.into_iter().map(|line| Set { name: line.to_owned(), line, instances: instances() }).collect()
 }
 
-/// Hybrid flow shops drawn by the recipe of J. Carlier and E. Neron, "An exact method for solving the multi-processor flow-shop", RAIRO
-/// Operations Research 34 (2000): 10 and 15 jobs, times uniform from 3 to 20 units, three machines at each stage but for one narrow stage
-/// (layouts a to d). Drawn anew, as theirs have five or ten stages: here a unit is ten seconds and there are the kitchen's three
-/// stages, with what those instances lack: transfers of 8 s that hold both sides, no room between stages, and 25 s in the oven at most.
+/// Random hybrid flow shops, generated as in J. Carlier and E. Neron, "An exact method for solving the multi-processor flow-shop", RAIRO
+/// Operations Research 34 (2000): 10 or 15 jobs, and times chosen uniformly at random from 3 to 20 units of ten seconds. Each stage has three
+/// machines, except for one narrow stage in layouts a to c.
+///
+/// The instances in that paper have five or ten stages, but these have the kitchen's three. In addition, transfers take 8 s and occupy both
+/// devices, there is no buffer between stages, and a baked pizza may stay in the oven for at most 25 s.
 pub fn shops() -> Vec<Set> {
     let mut sets = Vec::new();
     for jobs in [10, 15] {
@@ -41,9 +43,9 @@ pub fn shops() -> Vec<Set> {
 fn shop(jobs: usize, seed: u64) -> Vec<Recipe> {
     let mut chance = Chance::new(seed * 31 + jobs as u64);
     let mut times = || 10_000 * chance.between(3, 20);
-    let drawn = |mut recipe: Recipe| {
+    let with_random_times = |mut recipe: Recipe| {
         (recipe.prep_ms, recipe.bake_ms, recipe.finish_ms) = (times(), times(), times());
         recipe
     };
-    reference_menu(jobs, seed).into_iter().map(drawn).collect()
+    reference_menu(jobs, seed).into_iter().map(with_random_times).collect()
 }

@@ -1,4 +1,4 @@
-//! Each set under each policy, in good and in bad times.
+//! Prints results for each set and policy: as planned, with noise, and with failing robots.
 
 use brigade::kitchen::Settings;
 use brigade::kitchen::recipe::NMinusOne;
@@ -8,7 +8,7 @@ use brigade::simulate::{Outcome, Plan, run};
 
 use super::sets::Set;
 
-/// What goes wrong.
+/// Deviations from the planned times.
 #[derive(Clone, Copy)]
 struct Times {
     name: &'static str,
@@ -17,16 +17,16 @@ struct Times {
 }
 
 const NEVER: Failures = Failures { robots_mtbf_ms: 0, ovens_mtbf_ms: 0, mttr_ms: 0, bad_permille: 0 };
-/// Every robot fails each half an hour on average, for five minutes.
+/// Each robot fails every 30 minutes on average, for five minutes.
 const ROBOTS: Failures = Failures { robots_mtbf_ms: 1_800_000, mttr_ms: 300_000, ..NEVER };
 
 const ALL_TIMES: [Times; 3] = [
     Times { name: "as planned", noise_permille: 0, failures: NEVER },
-    Times { name: "10 % noise", noise_permille: 100, failures: NEVER },
+    Times { name: "10% noise", noise_permille: 100, failures: NEVER },
     Times { name: "robots fail", noise_permille: 0, failures: ROBOTS },
 ];
 
-/// What is kept in hand, slots of a shelf, and the name of both.
+/// Reserve in case a robot fails, number of shelf slots, and name in the table.
 const POLICIES: [(NMinusOne, u8, &str); 4] = [
     (NMinusOne::Off, 0, "off"),
     (NMinusOne::Strict, 0, "strict"),
@@ -34,7 +34,7 @@ const POLICIES: [(NMinusOne, u8, &str); 4] = [
     (NMinusOne::Shelf, 4, "shelf+4"),
 ];
 
-/// Sums over instances.
+/// Sums over the instances of a set.
 #[derive(Default)]
 struct Sum {
     runs: f64,
@@ -47,7 +47,7 @@ struct Sum {
     device_failures: f64,
 }
 
-/// Cooks and prints.
+/// Simulates all sets with each policy, and prints the results as a table.
 pub fn print(title: &str, sets: &[Set]) {
     println!("{title}");
     let head = ["line", "policy", "times", "burnt", "burnt %", "remade", "/bound", "worst", "p95 min", "failures"];
@@ -66,14 +66,17 @@ pub fn print(title: &str, sets: &[Set]) {
 fn sum(set: &Set, policy: NMinusOne, shelf: u8, times: Times) -> Sum {
     let mut sum = Sum::default();
     for (seed, menu) in (0..).zip(&set.instances) {
-        let mut plan = Plan::new(set.line.parse().expect("the lines of the sets are lines"), menu.clone());
-        // Nobody is refused: what is asked is how long all of it takes.
+        let mut plan = Plan::new(set.line.parse().expect("every line in a set is valid"), menu.clone());
+        // Accept every order, because the benchmark measures the time until all pizzas are packed.
         plan.arrivals = at_once(menu, menu.len(), Some(24 * 3_600_000));
         plan.settings = Settings {
             n_minus_one: policy,
             open_pizzas_max: 100_000,
             admit_late_ms: 30 * 24 * 3_600_000,
-            shelves: (shelf > 0).then(|| ("shelf1".parse().expect("an id"), shelf)).into_iter().collect(),
+            shelves: (shelf > 0)
+                .then(|| ("shelf1".parse().expect("shelf1 is a valid ID"), shelf))
+                .into_iter()
+                .collect(),
             ..Settings::default()
         };
         (plan.noise_permille, plan.failures, plan.seed) = (times.noise_permille, times.failures, seed);

@@ -1,4 +1,4 @@
-# Prometheus of docker-compose.yml: as cluster/monitoring/prometheus.yml, for the names, certificates and the token of the compose file.
+# Prometheus configuration for docker-compose.yml. It differs from cluster/monitoring/prometheus.yml only in the names, certificates and token.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
@@ -13,7 +13,7 @@ scrape_configs:
     authorization: { credentials_file: /run/brigade/viewer-token }
     static_configs:
       - targets: ["controller1:7400", "controller2:7400", "controller3:7400"]
-        # The kitchen's name, as KITCHEN says: alerts name it.
+        # The kitchen's name, which appears in alerts. Use the value of KITCHEN.
         labels: { kitchen: main-street }
 
   - job_name: brigade-backend

@@ -1,4 +1,4 @@
-# What wakes somebody (severity page) and what can wait for the morning (severity ticket). Each says what to look at first.
+# Alerts with `severity: page` need immediate attention. Those with `severity: ticket` can wait until morning. Each action says what to check first.
 groups:
   - name: kitchen
     rules:
@@ -7,36 +7,36 @@ groups:
         for: 15s
         labels: { severity: page }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: nobody gives instructions"
-          action: "brigade ctl cluster status: is a majority of replicas up, and a broker?"
+          summary: "Kitchen {{ $labels.kitchen }}: no replica is in charge, so devices get no instructions"
+          action: "Run brigade ctl cluster status. A majority of the replicas and at least one broker must be running"
       - alert: BrigadeOutOfOrder
         expr: max by (kitchen, stage) (brigade_capacity_up{stage!="inspect"}) == 0 and max by (kitchen, stage) (brigade_capacity) > 0
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: nothing can {{ $labels.stage }}"
-          action: "brigade ctl devices list: which are LOST, STUCK or QUARANTINED, and why"
+          summary: "Kitchen {{ $labels.kitchen }}: no device can {{ $labels.stage }}"
+          action: "Run brigade ctl devices list, and repair devices that are LOST, STUCK or QUARANTINED"
       - alert: BrigadeDegraded
         expr: max by (kitchen, stage) (brigade_capacity_up) < max by (kitchen, stage) (brigade_capacity)
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: {{ $labels.stage }} has {{ $value }} up, and should have more"
-          action: "brigade ctl devices list"
+          summary: "Kitchen {{ $labels.kitchen }}: some devices for the stage {{ $labels.stage }} are not working (working lanes: {{ $value }})"
+          action: "Run brigade ctl devices list, and repair the devices that are not working"
       - alert: BrigadeDeviceQuarantined
         expr: max by (kitchen, kind) (brigade_devices{state="QUARANTINED"}) > 0
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: {{ $value }} {{ $labels.kind }} in quarantine"
-          action: "brigade ctl devices show ID tells what failed; after mending, brigade ctl devices release ID"
+          summary: "Kitchen {{ $labels.kitchen }}: quarantined devices of the kind {{ $labels.kind }}: {{ $value }}"
+          action: "Run brigade ctl devices show ID to see what failed. After the repair, run brigade ctl devices release ID"
       - alert: BrigadeIncidentWaits
         expr: max by (kitchen) (brigade_incidents_open) > 0
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: {{ $value }} questions wait for a person"
-          action: "brigade ctl incidents list, then brigade ctl incidents decide"
+          summary: "Kitchen {{ $labels.kitchen }}: questions waiting for a person: {{ $value }}"
+          action: "Run brigade ctl incidents list, then answer with brigade ctl incidents decide"
       - alert: BrigadePromisesBroken
         expr: |
           max by (kitchen) (increase(brigade_promises_total{promise="broken"}[1h])) > 5
@@ -44,8 +44,8 @@ groups:
             > 0.1 * max by (kitchen) (increase(brigade_promises_total{promise="kept"}[1h]))
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: more than one order in ten came late in the last hour"
-          action: "brigade ctl status: the bottleneck, and the rate beside its limit"
+          summary: "Kitchen {{ $labels.kitchen }}: in the last hour, there was more than one late order for every ten orders on time"
+          action: "Run brigade ctl status to see the bottleneck, and how close the kitchen is to its limit"
       - alert: BrigadePizzasThrownAway
         expr: |
           max by (kitchen) (increase(brigade_pizzas_discarded_total[1h])) > 5
@@ -53,14 +53,14 @@ groups:
             > 0.05 * max by (kitchen) (increase(brigade_pizzas_packed_total[1h]))
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: {{ $value }} pizzas were thrown away in the last hour"
-          action: "brigade ctl events --follow, and the history of the orders: burnt, dropped, judged bad or stale"
+          summary: "Kitchen {{ $labels.kitchen }}: pizzas discarded in the last hour: {{ $value }}"
+          action: "Run brigade ctl events to see why each pizza was discarded"
       - alert: BrigadeOrdersFailed
         expr: max by (kitchen) (increase(brigade_orders_total{status="failed"}[15m])) > 0
         labels: { severity: page }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: {{ $value }} orders failed"
-          action: "brigade ctl orders list --status failed"
+          summary: "Kitchen {{ $labels.kitchen }}: orders that failed in the last 15 minutes: {{ $value }}"
+          action: "Run brigade ctl orders list --status failed"
 
   - name: replicas
     rules:
@@ -69,62 +69,62 @@ groups:
         for: 30s
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: replica {{ $labels.instance }} does not answer"
-          action: "systemctl status brigade there; the kitchen goes on as long as a majority is up"
+          summary: "Kitchen {{ $labels.kitchen }}: replica {{ $labels.instance }} is not responding"
+          action: "Run systemctl status brigade on the replica's machine. The kitchen keeps cooking as long as a majority of the replicas is running"
       - alert: BrigadeNoMajority
         expr: sum by (kitchen) (up{job="brigade"}) <= count by (kitchen) (up{job="brigade"}) / 2
         for: 15s
         labels: { severity: page }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: only {{ $value }} replicas answer, too few to go on"
-          action: "Bring a replica back; docs/RECOVERY.md if its disk is lost"
+          summary: "Kitchen {{ $labels.kitchen }}: fewer than a majority of the replicas are responding (responding: {{ $value }})"
+          action: "Start another replica. If its disk is lost, see docs/operate/replicas.md"
       - alert: BrigadeReplicaLags
         expr: max by (kitchen, node) (brigade_raft_lag_entries) > 2000
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: node {{ $labels.node }} is {{ $value }} entries behind"
-          action: "Its disk or its network is slow: with it the next failure may cost the majority"
+          summary: "Kitchen {{ $labels.kitchen }}: node {{ $labels.node }} is {{ $value }} log entries behind"
+          action: "Check this node's load, disk and network. Until it catches up, the failure of another node can stop the kitchen"
       - alert: BrigadeLeadershipUnsteady
         expr: sum by (kitchen) (increase(brigade_tenures_total[10m])) > 5
         labels: { severity: ticket }
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: the node in charge changed {{ $value }} times in ten minutes"
-          action: "brigade ctl cluster status: network and disks between replicas"
+          action: "Check the replicas' machines for a slow disk, an overloaded processor or network problems. See docs/operate/runbook.md"
       - alert: BrigadeStorageLow
         expr: max by (kitchen, instance) (brigade_storage_low) == 1
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: {{ $labels.instance }} takes no new orders, its disk is nearly full"
-          action: "Make room under data_dir"
+          summary: "Kitchen {{ $labels.kitchen }}: the disk of {{ $labels.instance }} is nearly full, so this replica accepts no new orders"
+          action: "Free space in data_dir"
       - alert: BrigadeStorageFillsUp
         expr: predict_linear(brigade_storage_free_bytes[6h], 86400) < 0
         for: 30m
         labels: { severity: ticket }
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: the disk of {{ $labels.instance }} will be full within a day"
-          action: "Make room under data_dir"
+          action: "Free space in data_dir"
       - alert: BrigadeBrokerLost
         expr: min by (kitchen, broker) (brigade_broker_connected and on (kitchen, instance) brigade_in_charge == 1) == 0
         for: 30s
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: the node in charge has lost {{ $labels.broker }}"
-          action: "systemctl status mosquitto there; devices move on to another broker"
+          summary: "Kitchen {{ $labels.kitchen }}: the node in charge has no connection to the broker {{ $labels.broker }}"
+          action: "Run systemctl status mosquitto on the broker's machine. In the meantime, devices use another broker"
       - alert: BrigadeCertificateEnds
         expr: brigade_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }}: the certificate {{ $labels.path }} ends in {{ $value | humanizeDuration }}"
-          action: "brigade certs issue renews it; without it the replica is cut off"
+          summary: "{{ $labels.instance }}: the certificate {{ $labels.path }} expires in {{ $value | humanizeDuration }}"
+          action: "Renew it with brigade certs issue. If it expires, clients or other replicas can't connect"
       - alert: BrigadeBackupLate
         expr: time() - brigade_backup_last_success_timestamp_seconds > 2 * brigade_backup_interval_seconds
         for: 30m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }}: no copy of kitchen {{ $labels.kitchen }} for {{ $value | humanizeDuration }}"
-          action: "The replica's log says why; is there room in backup.dir? docs/RECOVERY.md"
+          summary: "{{ $labels.instance }}: the last backup of kitchen {{ $labels.kitchen }} is {{ $value | humanizeDuration }} old"
+          action: "Look for the reason in the replica's log, and check the free space in backup.dir. See docs/operate/replicas.md"
       - alert: BrigadeApiFails
         expr: |
           sum by (kitchen) (rate(brigade_http_requests_total{status=~"5.."}[5m]))
@@ -132,8 +132,8 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: more than one request in twenty fails"
-          action: "The replicas' logs"
+          summary: "Kitchen {{ $labels.kitchen }}: more than 5% of API requests fail"
+          action: "Read the replicas' logs"
 
   - name: backend
     rules:
@@ -142,25 +142,25 @@ groups:
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: "The main backend at {{ $labels.instance }} does not answer"
-          action: "Kitchens finish what they have, and take local orders"
+          summary: "The main backend at {{ $labels.instance }} is not responding"
+          action: "Check the backend's log and database. In the meantime, kitchens finish their orders and accept local ones"
       - alert: BrigadeKitchenUnreachable
         expr: max by (status) (brigade_backend_kitchens{status=~"unreachable|out_of_order"}) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $value }} kitchens are {{ $labels.status }}"
-          action: "The backend's page tells which"
+          summary: "Kitchens with the status {{ $labels.status }}: {{ $value }}"
+          action: "Open the main backend's page to see which kitchens are affected"
       - alert: BrigadeFeedWaits
         expr: max by (kitchen) (brigade_feed_waiting) > 1000
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: {{ $value }} outcomes wait for the backend"
-          action: "Is the backend reachable from the kitchen? brigade ctl cluster status tells what the node in charge says"
+          summary: "Kitchen {{ $labels.kitchen }}: outcomes waiting for the main backend: {{ $value }}"
+          action: "Check whether the kitchen can reach the backend. brigade ctl status shows the connection's state"
       - alert: BrigadeFeedDropped
         expr: max by (kitchen) (increase(brigade_feed_dropped_total[1h])) > 0
         labels: { severity: page }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: {{ $value }} outcomes were not kept for the backend"
-          action: "Compare the orders of both sides once the backend is back"
+          summary: "Kitchen {{ $labels.kitchen }}: status changes and escalations dropped because too many were waiting for the main backend: {{ $value }}"
+          action: "Check the connection to the backend. Final results of orders are never dropped; the backend gets them once it is connected again"

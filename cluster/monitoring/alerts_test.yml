@@ -1,11 +1,11 @@
-# `promtool test rules alerts_test.yml`: what must sound, and what must not.
+# Tests of the conditions under which alerts fire. Run them with `promtool test rules alerts_test.yml`.
 rule_files:
   - alerts.yml
 
 evaluation_interval: 5s
 
 tests:
-  - name: a kitchen in which nobody is in charge wakes somebody, and one failover does not
+  - name: BrigadeNobodyInCharge fires if no node is in charge, but not during a failover
     interval: 5s
     input_series:
       - series: 'brigade_in_charge{kitchen="k1", instance="a"}'
@@ -25,10 +25,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: page, kitchen: k1 }
             exp_annotations:
-              summary: "Kitchen k1: nobody gives instructions"
-              action: "brigade ctl cluster status: is a majority of replicas up, and a broker?"
+              summary: "Kitchen k1: no replica is in charge, so devices get no instructions"
+              action: "Run brigade ctl cluster status. A majority of the replicas and at least one broker must be running"
 
-  - name: a stage without a device is out of order, one that the kitchen never had is not
+  - name: BrigadeOutOfOrder fires if a stage has lost all its devices, but not if it never had any
     interval: 5s
     input_series:
       - series: 'brigade_capacity_up{kitchen="k1", instance="a", stage="bake"}'
@@ -49,10 +49,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: page, kitchen: k1, stage: bake }
             exp_annotations:
-              summary: "Kitchen k1: nothing can bake"
-              action: "brigade ctl devices list: which are LOST, STUCK or QUARANTINED, and why"
+              summary: "Kitchen k1: no device can bake"
+              action: "Run brigade ctl devices list, and repair devices that are LOST, STUCK or QUARANTINED"
 
-  - name: one dead replica of three is for the morning, two wake somebody
+  - name: losing one of three replicas creates a ticket, and losing two creates a page
     interval: 5s
     input_series:
       - series: 'up{job="brigade", kitchen="k1", instance="a"}'
@@ -70,17 +70,17 @@ tests:
         exp_alerts:
           - exp_labels: { severity: ticket, job: brigade, kitchen: k1, instance: b }
             exp_annotations:
-              summary: "Kitchen k1: replica b does not answer"
-              action: "systemctl status brigade there; the kitchen goes on as long as a majority is up"
+              summary: "Kitchen k1: replica b is not responding"
+              action: "Run systemctl status brigade on the replica's machine. The kitchen keeps cooking as long as a majority of the replicas is running"
       - eval_time: 1m
         alertname: BrigadeNoMajority
         exp_alerts:
           - exp_labels: { severity: page, kitchen: k1 }
             exp_annotations:
-              summary: "Kitchen k1: only 1 replicas answer, too few to go on"
-              action: "Bring a replica back; docs/RECOVERY.md if its disk is lost"
+              summary: "Kitchen k1: fewer than a majority of the replicas are responding (responding: 1)"
+              action: "Start another replica. If its disk is lost, see docs/operate/replicas.md"
 
-  - name: a broker that the node in charge has lost is named, what a follower has lost is not
+  - name: BrigadeBrokerLost considers only the connections of the node in charge
     interval: 5s
     input_series:
       - series: 'brigade_in_charge{kitchen="k1", instance="a"}'
@@ -99,10 +99,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: ticket, kitchen: k1, broker: "mqtt://one" }
             exp_annotations:
-              summary: "Kitchen k1: the node in charge has lost mqtt://one"
-              action: "systemctl status mosquitto there; devices move on to another broker"
+              summary: "Kitchen k1: the node in charge has no connection to the broker mqtt://one"
+              action: "Run systemctl status mosquitto on the broker's machine. In the meantime, devices use another broker"
 
-  - name: late orders count by their share
+  - name: BrigadePromisesBroken fires only if the share of late orders is high
     interval: 1m
     input_series:
       - series: 'brigade_promises_total{kitchen="k1", instance="a", promise="broken"}'
@@ -119,10 +119,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: ticket, kitchen: k1 }
             exp_annotations:
-              summary: "Kitchen k1: more than one order in ten came late in the last hour"
-              action: "brigade ctl status: the bottleneck, and the rate beside its limit"
+              summary: "Kitchen k1: in the last hour, there was more than one late order for every ten orders on time"
+              action: "Run brigade ctl status to see the bottleneck, and how close the kitchen is to its limit"
 
-  - name: a certificate that ends within a month is named, one that holds longer is not
+  - name: BrigadeCertificateEnds fires 30 days before a certificate expires
     interval: 1m
     input_series:
       - series: 'brigade_certificate_expiry_timestamp_seconds{instance="a", path="/c/node.pem"}'
@@ -135,10 +135,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: ticket, instance: a, path: /c/node.pem }
             exp_annotations:
-              summary: "a: the certificate /c/node.pem ends in 20d 0h 0m 0s"
-              action: "brigade certs issue renews it; without it the replica is cut off"
+              summary: "a: the certificate /c/node.pem expires in 20d 0h 0m 0s"
+              action: "Renew it with brigade certs issue. If it expires, clients or other replicas can't connect"
 
-  - name: a copy that was not taken for two intervals is missed
+  - name: BrigadeBackupLate fires when the last backup is older than two intervals
     interval: 1h
     input_series:
       - series: 'brigade_backup_last_success_timestamp_seconds{instance="a", kitchen="k1"}'
@@ -154,5 +154,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: ticket, instance: a, kitchen: k1 }
             exp_annotations:
-              summary: "a: no copy of kitchen k1 for 2d 2h 0m 0s"
-              action: "The replica's log says why; is there room in backup.dir? docs/RECOVERY.md"
+              summary: "a: the last backup of kitchen k1 is 2d 2h 0m 0s old"
+              action: "Look for the reason in the replica's log, and check the free space in backup.dir. See docs/operate/replicas.md"

@@ -1,4 +1,4 @@
-# Prometheus for one kitchen and the main backend. Every replica shows the whole kitchen; rules take the freshest.
+# Prometheus configuration for one kitchen and the main backend. Every replica serves the metrics of the whole kitchen.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
@@ -8,14 +8,14 @@ rule_files:
 
 scrape_configs:
   - job_name: brigade
-    # With tls.dir: scheme https, and the kitchen's ca.pem. Unless access is open, a viewer's token in a file that Prometheus alone
-    # reads: `brigade ctl tokens add --name prometheus --role viewer`.
+    # If the kitchen uses TLS (tls.dir), copy its ca.pem and enable the next two lines. Unless access.mode is `open`, also enable the third line.
+    # `brigade ctl tokens add --name prometheus --role viewer` creates the token. Store it in a file that only Prometheus can read.
     # scheme: https
     # tls_config: { ca_file: /etc/prometheus/brigade-ca.pem }
     # authorization: { credentials_file: /etc/prometheus/brigade-token }
     static_configs:
       - targets: ["10.0.0.11:7400", "10.0.0.12:7400", "10.0.0.13:7400"]
-        # The kitchen's name, as in its configuration: alerts name it.
+        # The kitchen's name, which appears in alerts. Use the name from the kitchen's configuration.
         labels: { kitchen: main-street }
 
   - job_name: brigade-backend

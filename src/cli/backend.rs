@@ -1,4 +1,4 @@
-//! `brigade backend`: one instance of the main backend, until SIGTERM; and what an operator does before anybody has a token.
+//! `brigade backend`: runs one instance of the main backend until SIGTERM. Subcommands create tokens and register kitchens in its database.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -16,24 +16,24 @@ use crate::tls::{self, Acceptor, Dialer, Identity};
 use crate::web::{Limits, serve_with};
 use crate::{protocol, shutdown, telemetry};
 
-/// The exit code for a configuration that can't be used.
-const WRONG_CONFIGURATION: u8 = 2;
-/// A token that is given has at least so many characters: 128 bits in hexadecimal digits.
+/// Exit code for an invalid configuration.
+const INVALID_CONFIGURATION: u8 = 2;
+/// Minimum length of a token created elsewhere: 128 bits as hexadecimal digits.
 const TOKEN_LENGTH_MIN: usize = 32;
-/// Kitchens hold a connection each, and so do clients that follow an order.
+/// Maximum number of connections. Every kitchen keeps one open, and so does every client that is following an order.
 const CONNECTIONS_MAX: usize = 20_000;
 
-/// What the command is told. What is named here goes before what the file and the environment say.
+/// Arguments of `brigade backend`. They override environment variables, which override the configuration file.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = false)]
 pub struct Args {
-    /// The configuration (TOML); see docs/BACKEND.md
+    /// Read the configuration from this TOML file; see docs/orders/backend.md
     #[arg(long, value_name = "FILE", global = true)]
     config: Option<PathBuf>,
-    /// The database: sqlite://brigade.db, or postgres://user:password@host/name
+    /// Use this database: sqlite://file or postgres://user:password@host/name [default: sqlite://brigade.db]
     #[arg(long, value_name = "URL", global = true)]
     database: Option<String>,
-    /// Where it listens
+    /// Listen on this address [default: 127.0.0.1:8080]
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
     #[command(subcommand)]
@@ -42,20 +42,26 @@ pub struct Args {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Print a new token; works on the database, beside running instances
+    /// Create an API token and print it
+    ///
+    /// The command writes directly to the database, so it works whether or not the backend is running.
     Token {
-        /// What it allows
+        /// Set the token's role
         #[arg(long, value_enum)]
         role: TokenRole,
-        /// Whose it is
+        /// Set the name of the token's owner
         #[arg(long)]
         name: String,
     },
-    /// Add a kitchen, or give one that is there a new token, and print it; works on the database
+    /// Register a kitchen or renew its token, and print the token
+    ///
+    /// The command writes directly to the database, so it works whether or not the backend is running.
     Register {
-        /// The kitchen's name
+        /// Name of the kitchen
         kitchen: protocol::Id,
-        /// A file that holds its token, drawn elsewhere (32 characters or more); none is drawn or printed then
+        /// Use the token in this file instead of creating and printing a new one
+        ///
+        /// The token must have at least 32 characters.
         #[arg(long, value_name = "FILE")]
         token_file: Option<PathBuf>,
     },
@@ -63,27 +69,27 @@ enum Command {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum TokenRole {
-    /// Orders
+    /// Can place and follow orders
     Client,
-    /// Everything but the exchange of kitchens
+    /// Can use every endpoint except the one for kitchens
     Operator,
 }
 
-/// Runs the backend, or one of the commands beside it. Exit code 1 for what may pass, 2 for a wrong configuration.
+/// Runs the backend or a subcommand. Exit codes: 1 for errors that may be temporary, 2 for an invalid configuration.
 pub async fn run(args: Args) -> ExitCode {
     let options = match args.options() {
         Ok(options) => options,
         Err(error) => {
-            eprintln!("brigade: {}", super::sentence(&error));
-            return ExitCode::from(WRONG_CONFIGURATION);
+            eprintln!("brigade: {}", super::format_error(&error));
+            return ExitCode::from(INVALID_CONFIGURATION);
         }
     };
-    let done = match args.command {
+    let result = match args.command {
         None => serve_until_stopped(options).await,
         Some(Command::Token { role, name }) => print_token(options, role, name).await,
         Some(Command::Register { kitchen, token_file }) => register(options, kitchen, token_file.as_deref()).await,
     };
-    super::exit_code(done)
+    super::exit_code(result)
 }
 
 impl Args {
@@ -98,11 +104,11 @@ impl Args {
     }
 }
 
-/// Lets this process open as many files as it may: each kitchen is a connection, and the usual soft limit is 1,024.
+/// Raises the soft limit on open files to the hard limit. Each kitchen needs a connection, but the usual soft limit is 1,024.
 pub fn raise_open_files() {
     let limit = getrlimit(Resource::Nofile);
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }) {
-        tracing::debug!(%error, "The limit of open files stays as it is: {error}");
+        tracing::debug!(%error, "Could not raise the limit on open files: {error}");
     }
 }
 
@@ -111,22 +117,22 @@ async fn serve_until_stopped(options: Options) -> Result<()> {
     telemetry::start(&options.log);
     let _recorder = telemetry::record();
     let stop = shutdown::on_signals()?;
-    // The port first: who waits for it is not to find another one's database locked.
+    // Bind the port before opening the database, so that a second instance reports that the port is in use, not that the database is locked.
     let listener = TcpListener::bind(options.listen).await;
-    let listener = listener.with_context(|| format!("can't listen at {}", options.listen))?;
+    let listener = listener.with_context(|| format!("can't listen on {}", options.listen))?;
     let address = listener.local_addr()?;
     let dialer = Dialer::trusting_or_public(options.ca.as_deref())?;
     let acceptor = acceptor(&options, &stop)?;
     let backend = Backend::open(options, stop.clone()).await?;
     let limits = Limits { connections_max: CONNECTIONS_MAX, ..Limits::default() };
-    let keeper = tokio::spawn(backend.clone().run(dialer, stop.clone()));
+    let background = tokio::spawn(backend.clone().run(dialer, stop.clone()));
     println!("listens at {}://{address}", if acceptor.is_some() { "https" } else { "http" });
     serve_with(listener, backend.router(), limits, acceptor, stop).await?;
-    keeper.await?;
+    background.await?;
     Ok(())
 }
 
-/// TLS, where a certificate is named. It is read again when it changes.
+/// Returns a TLS acceptor if a certificate is configured. The certificate is reloaded when it changes.
 fn acceptor(options: &Options, stop: &CancellationToken) -> Result<Option<Acceptor>> {
     let (Some(cert), Some(key)) = (&options.tls_cert, &options.tls_key) else { return Ok(None) };
     let identity = Identity::load(cert, key)?;
@@ -134,7 +140,7 @@ fn acceptor(options: &Options, stop: &CancellationToken) -> Result<Option<Accept
     Ok(Some(Acceptor::open(identity)))
 }
 
-/// The database, without anything that runs.
+/// Opens the database without starting any background tasks.
 async fn open(options: Options) -> Result<Backend> {
     Ok(Backend::open(options, CancellationToken::new()).await?)
 }
@@ -149,7 +155,7 @@ async fn print_token(options: Options, role: TokenRole, name: String) -> Result<
 }
 
 async fn register(options: Options, kitchen: protocol::Id, token_file: Option<&Path>) -> Result<()> {
-    let token = token_file.map(given_token).transpose()?;
+    let token = token_file.map(read_token).transpose()?;
     let backend = open(options).await?;
     if backend.store().kitchen(&kitchen).await?.is_none() {
         let (name, urls, api_token) = (kitchen.to_string(), Vec::new(), String::new());
@@ -163,13 +169,13 @@ async fn register(options: Options, kitchen: protocol::Id, token_file: Option<&P
     Ok(())
 }
 
-/// A token that somebody else drew: too short a one could be guessed.
-fn given_token(path: &Path) -> Result<String> {
+/// Reads a token that was created elsewhere. Rejects short tokens, because they could be guessed.
+fn read_token(path: &Path) -> Result<String> {
     let text = std::fs::read_to_string(path).with_context(|| format!("--token-file {}", path.display()))?;
     let token = text.trim();
     anyhow::ensure!(
         token.len() >= TOKEN_LENGTH_MIN && token.chars().all(|c| c.is_ascii_graphic()),
-        "--token-file {} must hold one word of {TOKEN_LENGTH_MIN} characters or more",
+        "--token-file {} must contain one token of at least {TOKEN_LENGTH_MIN} characters, without spaces",
         path.display()
     );
     Ok(token.to_owned())

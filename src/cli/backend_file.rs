@@ -1,4 +1,5 @@
-//! The configuration of a main backend: a TOML file, which may be missing, then environment variables (`BRIGADE_BACKEND_LEASE_MS=60000`).
+//! Reads the main backend's configuration from an optional TOML file and from environment variables, such as
+//! `BRIGADE_BACKEND_LEASE_MS=60000`. Environment variables take precedence.
 
 use std::path::Path;
 
@@ -9,13 +10,13 @@ use crate::backend::Options;
 
 use crate::config::error::{self, Error};
 
-/// Reads a file and the environment. What is out of range is for `Options::faults`, after the command line has had its say.
+/// Reads the file and the environment variables. `Options::faults` checks the ranges later, after the command-line arguments have been applied.
 pub fn read(path: Option<&Path>) -> Result<Options, Error> {
     let text = path.map(std::fs::read_to_string).transpose();
     let shown = path.unwrap_or(Path::new("the environment"));
     let text = text.map_err(|source| Error::File { path: shown.to_owned(), source })?.unwrap_or_default();
     toml::from_str::<toml::Table>(&text).map_err(|why| error::syntax(shown, &text, &why))?;
-    // BRIGADE_BACKEND__URL is a controller's key, not ours.
+    // BRIGADE_BACKEND__URL belongs to the controller's configuration.
     let environment = Env::prefixed("BRIGADE_BACKEND_").filter(|key| !key.starts_with("_")).split("__");
     let figment = Figment::from(Serialized::defaults(Options::default())).merge(Toml::string(&text)).merge(environment);
     figment.extract().map_err(|why: figment::Error| error::form(shown, &why))
@@ -26,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_sets_what_it_names_and_an_unknown_key_is_named() {
+    fn read_applies_file_and_reports_unknown_key() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("backend.toml");
         std::fs::write(&path, "lease_ms = 60000\nstarted_policy = \"fail\"\n").unwrap();

@@ -1,4 +1,4 @@
-//! `brigade broker`: the embedded MQTT broker as a process of its own.
+//! `brigade broker`: runs the embedded MQTT broker as a separate process.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -11,19 +11,18 @@ use crate::node::start_broker;
 use crate::tls::{self, Identity};
 use crate::{shutdown, telemetry};
 
-/// What the command is told.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Where it listens; without a password file it is open, and then on loopback alone
+    /// Listen on this address; non-loopback addresses require --password-file
     #[arg(long, default_value = "127.0.0.1:1883")]
     listen: SocketAddr,
-    /// Who is let in: mosquitto's file, as `brigade ctl devices enrol` writes it. It is read again when it changes
+    /// Read passwords from this mosquitto password file, and reload it when it changes
     #[arg(long, value_name = "FILE", requires = "acl_file")]
     password_file: Option<PathBuf>,
-    /// What they may say and hear: mosquitto's file of rules, from the same command
+    /// Read access rules from this mosquitto ACL file
     #[arg(long, value_name = "FILE", requires = "password_file")]
     acl_file: Option<PathBuf>,
-    /// Speaks TLS with node.pem and node.key of this folder, as `brigade certs issue` writes them
+    /// Use TLS with node.pem and node.key from this directory
     #[arg(long, value_name = "DIR", requires = "password_file")]
     tls_dir: Option<PathBuf>,
 }
@@ -48,7 +47,7 @@ fn options(args: Args) -> Result<Options> {
     let access = files.map(|(password_file, acl_file)| Access { password_file, acl_file });
     if access.is_none() && !args.listen.ip().is_loopback() {
         bail!(
-            "an open broker at {}: whoever reaches that could speak for the kitchen. Close it with --password-file and --acl-file, or listen on loopback",
+            "without passwords, anyone who can reach the broker at {} could control the kitchen: add --password-file and --acl-file, or listen on loopback",
             args.listen
         );
     }

@@ -1,6 +1,7 @@
-//! `brigade certs`: makes a kitchen's authorities and the certificates of its nodes, and shows what a certificate says.
+//! `brigade certs`: creates a kitchen's certificate authorities (CAs), issues certificates for its nodes, and shows certificates.
 //!
-//! One folder holds both authorities and a folder for each node. Only a node's folder goes to its machine: who has an authority's key can be a replica.
+//! One directory contains both CAs and a directory for each node. Copy only a node's own directory to its machine, because anyone with a
+//! CA's key can impersonate a replica.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -14,10 +15,9 @@ use crate::protocol::Id;
 use crate::tls::authority::{Authority, Summary, write};
 use crate::tls::{CA, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA};
 
-/// A certificate with fewer days left is made anew.
+/// Certificates that expire within this many days are renewed.
 const RENEW_DAYS: i64 = 60;
 
-/// What the command is told.
 #[derive(clap::Args)]
 pub struct Args {
     #[command(subcommand)]
@@ -26,11 +26,13 @@ pub struct Args {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Make what is missing, and renew what ends within 60 days: authorities, and a folder for each node of a configuration
+    /// Create a kitchen's CAs, and issue or renew its certificates
+    ///
+    /// Certificates that expire within 60 days are renewed. Each node and each --service gets its own directory.
     Issue(Issue),
-    /// Say whose a certificate is, for which names, and until when
+    /// Show the subject, names and expiry of certificates
     Show {
-        /// Certificates in PEM form
+        /// Certificate files (PEM)
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
     },
@@ -38,24 +40,24 @@ enum Command {
 
 #[derive(clap::Args)]
 struct Issue {
-    /// The configuration of any node of the kitchen: it names all of them
+    /// Read the list of nodes from any node's configuration (TOML)
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Where the authorities are, or shall be
+    /// Write the CAs and certificates to this directory (created if missing)
     #[arg(long, value_name = "DIR", default_value = "certs")]
     out: PathBuf,
-    /// Another name or address by which every node is reached; repeatable
+    /// Add this host name or address to every server certificate; repeatable
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
-    /// A server of the kitchen that is no replica, such as a broker on a machine of its own: it gets a folder of its name; repeatable
+    /// Also issue a certificate for this server, such as a broker; repeatable
     #[arg(long = "service", value_name = "NAME")]
     services: Vec<Id>,
-    /// Renew all certificates now; the authorities stay
+    /// Renew all certificates now, but keep the CAs
     #[arg(long)]
     renew: bool,
 }
 
-/// Makes or shows certificates.
+/// Issues or shows certificates.
 pub fn run(args: Args) -> Result<()> {
     match args.command {
         Command::Issue(issue) => issue.run(),
@@ -66,7 +68,7 @@ pub fn run(args: Args) -> Result<()> {
 impl Issue {
     fn run(&self) -> Result<()> {
         let config = Config::read(&self.config)?;
-        std::fs::create_dir_all(&self.out).with_context(|| format!("folder {}", self.out.display()))?;
+        std::fs::create_dir_all(&self.out).with_context(|| format!("can't create directory {}", self.out.display()))?;
         let public = self.authority(CA, "ca.key", &format!("Brigade kitchen {}", config.kitchen))?;
         let peers = self.authority(PEERS_CA, "peers-ca.key", &format!("Brigade replicas of {}", config.kitchen))?;
         for node in &config.nodes {
@@ -75,8 +77,11 @@ impl Issue {
         for service in &self.services {
             self.issue_service(&config, service.as_str(), &public)?;
         }
-        println!("Each node gets its folder, as tls.dir; {} stays here, apart from all nodes", self.out.display());
-        println!("Browsers, devices, ctl and the backend trust {}", self.out.join(CA).display());
+        println!(
+            "Copy each node's directory to that node, and set tls.dir to its path. Keep {} on this machine only: it contains the CAs' keys",
+            self.out.display()
+        );
+        println!("Browsers, devices, ctl and the backend need the CA certificate {}", self.out.join(CA).display());
         Ok(())
     }
 
@@ -86,10 +91,10 @@ impl Issue {
 
     fn issue(&self, config: &Config, node: &NodeConfig, public: &Authority, peers: &Authority) -> Result<()> {
         let dir = self.out.join(format!("node-{}", node.id));
-        std::fs::create_dir_all(&dir).with_context(|| format!("folder {}", dir.display()))?;
+        std::fs::create_dir_all(&dir).with_context(|| format!("can't create directory {}", dir.display()))?;
         write(&dir.join(CA), public.certificate())?;
         write(&dir.join(PEERS_CA), peers.certificate())?;
-        let whom = format!("node {} of {}", node.id, config.kitchen);
+        let subject = format!("node {} of {}", node.id, config.kitchen);
         let mut names: BTreeSet<String> = [host(&node.api), host(&node.peer)].into_iter().collect();
         if node.id == config.node {
             let listen = [config.listen_api, config.listen_peer].into_iter().flatten();
@@ -101,42 +106,49 @@ impl Issue {
             );
         }
         let peer_names: Vec<String> = names.iter().cloned().collect();
-        // Who sits at the node itself asks it by these.
+        // Clients on the node itself use these names.
         names.extend(["localhost".to_owned(), "127.0.0.1".to_owned()]);
         names.extend(self.names.iter().cloned());
         let public_names: Vec<String> = names.into_iter().collect();
-        self.one(public, &whom, &public_names, &dir.join(NODE), &dir.join(NODE_KEY))?;
-        self.one(peers, &whom, &peer_names, &dir.join(PEER), &dir.join(PEER_KEY))
+        self.issue_if_needed(public, &subject, &public_names, &dir.join(NODE), &dir.join(NODE_KEY))?;
+        self.issue_if_needed(peers, &subject, &peer_names, &dir.join(PEER), &dir.join(PEER_KEY))
     }
 
-    /// What a server shows that is no replica, and nothing by which it could be one.
+    /// Issues the certificate for a server that is not a replica. The server does not receive a peer certificate, so it can't act as a replica.
     fn issue_service(&self, config: &Config, name: &str, public: &Authority) -> Result<()> {
         let dir = self.out.join(name);
-        std::fs::create_dir_all(&dir).with_context(|| format!("folder {}", dir.display()))?;
+        std::fs::create_dir_all(&dir).with_context(|| format!("can't create directory {}", dir.display()))?;
         write(&dir.join(CA), public.certificate())?;
-        let whom = format!("{name} of {}", config.kitchen);
+        let subject = format!("{name} of {}", config.kitchen);
         let names: BTreeSet<String> = [name, "localhost", "127.0.0.1"].map(str::to_owned).into_iter().collect();
         let names: Vec<String> = names.into_iter().chain(self.names.iter().cloned()).collect();
-        self.one(public, &whom, &names, &dir.join(NODE), &dir.join(NODE_KEY))
+        self.issue_if_needed(public, &subject, &names, &dir.join(NODE), &dir.join(NODE_KEY))
     }
 
-    /// A certificate that is good for long, and for all of these names, stays.
-    fn one(&self, authority: &Authority, whom: &str, names: &[String], certificate: &Path, key: &Path) -> Result<()> {
-        let present = Summary::read(certificate).ok().filter(|_| key.exists());
-        let good = |summary: &Summary| {
+    /// Issues a certificate, unless the existing one covers all `names` and does not expire soon.
+    fn issue_if_needed(
+        &self,
+        authority: &Authority,
+        subject: &str,
+        names: &[String],
+        certificate: &Path,
+        key: &Path,
+    ) -> Result<()> {
+        let existing = Summary::read(certificate).ok().filter(|_| key.exists());
+        let is_valid = |summary: &Summary| {
             summary.days_left() >= RENEW_DAYS && names.iter().all(|name| summary.names.contains(name))
         };
-        if present.as_ref().is_some_and(|summary| good(summary) && !self.renew) {
-            println!("{} stays", certificate.display());
+        if existing.as_ref().is_some_and(|summary| is_valid(summary) && !self.renew) {
+            println!("{} is kept: it is still valid", certificate.display());
             return Ok(());
         }
-        authority.issue(whom, names, certificate, key)?;
-        println!("{} is new: {}", certificate.display(), names.join(", "));
+        authority.issue(subject, names, certificate, key)?;
+        println!("{} has been issued for {}", certificate.display(), names.join(", "));
         Ok(())
     }
 }
 
-/// What is before the port.
+/// Returns the host part of an address.
 fn host(address: &str) -> String {
     address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']).to_owned()
 }
@@ -145,13 +157,13 @@ fn show(path: &Path) -> Result<()> {
     let summary = Summary::read(path)?;
     println!("{}", path.display());
     let days = summary.days_left();
-    let left = if days < 0 { "it is over".to_owned() } else { format!("{days} days left") };
+    let left = if days < 0 { "expired".to_owned() } else { format!("{days} days left") };
     let expires = crate::web::rfc3339(u64::try_from(summary.expires_s).unwrap_or(0) * 1_000);
     let lines = [
-        ("whose", summary.subject),
-        ("signed by", summary.issuer),
+        ("subject", summary.subject),
+        ("issuer", summary.issuer),
         ("names", summary.names.join(", ")),
-        ("until", format!("{expires}, {left}")),
+        ("expires", format!("{expires}, {left}")),
     ];
     for (name, text) in lines {
         println!("  {name:11}{text}");
@@ -164,7 +176,7 @@ mod tests {
     use super::host;
 
     #[test]
-    fn a_host_is_what_stands_before_the_port() {
+    fn port_and_brackets_are_removed_from_host() {
         assert_eq!(host("10.0.0.11:7400"), "10.0.0.11");
         assert_eq!(host("[fd00::1]:7400"), "fd00::1");
         assert_eq!(host("k1-a.example:7400"), "k1-a.example");

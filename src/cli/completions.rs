@@ -1,5 +1,5 @@
-//! `brigade completions SHELL`: what a shell needs to complete this program's words. Made from the same description as `--help`, so that
-//! they can't differ.
+//! `brigade completions SHELL`: prints a shell completion script. The script and `--help` are generated from the same definition, so they
+//! always match.
 
 use std::io::{self, Write};
 
@@ -7,19 +7,18 @@ use anyhow::Result;
 use clap::{CommandFactory, ValueEnum};
 use clap_complete::{Shell as Known, generate};
 
-/// What the command is told.
 #[derive(clap::Args)]
-#[command(after_help = "To use them:\n  \
+#[command(after_help = "To install the script:\n  \
     bash  brigade completions bash > /etc/bash_completion.d/brigade\n  \
     zsh   brigade completions zsh > /usr/local/share/zsh/site-functions/_brigade\n  \
     fish  brigade completions fish > ~/.config/fish/completions/brigade.fish")]
 pub struct Args {
-    /// Which shell
+    /// Shell to generate the script for
     #[arg(value_enum)]
     shell: Shell,
 }
 
-/// Shells that are tried.
+/// Shells whose scripts are tested.
 #[derive(Clone, Copy, ValueEnum)]
 enum Shell {
     Bash,
@@ -27,7 +26,7 @@ enum Shell {
     Fish,
 }
 
-/// Prints the script. Who reads no further (`| head`) is no failure.
+/// Prints the script. A closed pipe (`| head`) is not an error.
 pub fn run(args: &Args) -> Result<()> {
     let shell = match args.shell {
         Shell::Bash => Known::Bash,

@@ -1,4 +1,4 @@
-//! `brigade controller`: one replica of a kitchen, until SIGTERM.
+//! `brigade controller`: runs one replica of a kitchen until SIGTERM.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -7,21 +7,21 @@ use crate::config::Config;
 use crate::http::access::Mode;
 use crate::{node, shutdown, telemetry};
 
-/// The exit code for a configuration that can't be used.
-const WRONG_CONFIGURATION: u8 = 2;
+/// Exit code for an invalid configuration.
+const INVALID_CONFIGURATION: u8 = 2;
 
-/// What the command is told.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The node's configuration (TOML)
+    /// Read the node's configuration from this TOML file
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Only check the configuration: say everything that is wrong, or what the node would be
+    /// Check the configuration, print all errors or a summary, and exit
     #[arg(long)]
     check: bool,
 }
 
-/// Runs the controller. Exit code 1 for what may pass, 2 for a wrong configuration, 70 when its storage can't be trusted.
+/// Runs the controller. Exit codes: 1 for errors that may be temporary, 2 for an invalid configuration, 70 for storage that can't be
+/// trusted.
 pub async fn run(args: Args) -> ExitCode {
     if args.check {
         return check(&args.config);
@@ -30,10 +30,10 @@ pub async fn run(args: Args) -> ExitCode {
         Ok(config) => config,
         Err(error) => {
             eprintln!("brigade: {error}");
-            return ExitCode::from(WRONG_CONFIGURATION);
+            return ExitCode::from(INVALID_CONFIGURATION);
         }
     };
-    // Every caller of the API holds one, and RocksDB its files.
+    // Each API connection and each open RocksDB file needs a file descriptor.
     super::backend::raise_open_files();
     telemetry::start(&config.log);
     let stop = match shutdown::on_signals() {
@@ -43,19 +43,19 @@ pub async fn run(args: Args) -> ExitCode {
     match node::run(config, stop).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("brigade: {}", super::sentence(&error));
+            eprintln!("brigade: {}", super::format_error(&error));
             ExitCode::from(node::exit_code(&error))
         }
     }
 }
 
-/// Says everything that is wrong, or what the node would be. Opens no port and no data directory.
+/// Prints all errors in a configuration, or a summary of the node. Does not open any ports or the data directory.
 fn check(path: &Path) -> ExitCode {
     let config = match Config::read(path) {
         Ok(config) => config,
         Err(error) => {
             eprintln!("brigade: {error}");
-            return ExitCode::from(WRONG_CONFIGURATION);
+            return ExitCode::from(INVALID_CONFIGURATION);
         }
     };
     let faults = config.faults();
@@ -63,9 +63,9 @@ fn check(path: &Path) -> ExitCode {
         eprintln!("brigade: {}: {fault}", path.display());
     }
     if !faults.is_empty() {
-        return ExitCode::from(WRONG_CONFIGURATION);
+        return ExitCode::from(INVALID_CONFIGURATION);
     }
-    println!("{} is good", path.display());
+    println!("{} is valid", path.display());
     print!("{}", summary(&config));
     for note in config.notes() {
         println!("Note: {note}");
@@ -77,19 +77,19 @@ fn summary(config: &Config) -> String {
     let replicas: Vec<String> = config.nodes.iter().map(|n| format!("{} at {}", n.id, n.peer)).collect();
     let listens = config.listen_addresses().map(|(peer, api)| format!("{peer} for replicas, {api} for clients"));
     let closed = match (&config.embedded_broker_access, &config.tls) {
-        (None, _) => ", open",
-        (Some(_), None) => ", closed",
-        (Some(_), Some(_)) => ", closed, with TLS",
+        (None, _) => ", open to anyone",
+        (Some(_), None) => ", with passwords",
+        (Some(_), Some(_)) => ", with passwords and TLS",
     };
-    let embedded = config.embedded_broker.map_or(String::new(), |a| format!("; runs one at {a}{closed}"));
+    let embedded = config.embedded_broker.map_or(String::new(), |a| format!("; embedded broker at {a}{closed}"));
     let access = match (config.access.mode, &config.access.admin_token_file) {
-        (Mode::Open, _) => "open: whoever reaches the API may do everything",
-        (Mode::Tokens, Some(_)) => "by token; an admin's is configured",
-        (Mode::Tokens, None) => "by token; a new kitchen's first is written to the data directory",
+        (Mode::Open, _) => "open: anyone who can reach the API has full access",
+        (Mode::Tokens, Some(_)) => "by token; the admin's token is configured",
+        (Mode::Tokens, None) => "by token; a new kitchen writes its first token to the data directory",
     };
     let menu = match config.menu.recipes.len() {
         0 => "built-in".to_owned(),
-        n => format!("{n} recipes of this file"),
+        n => format!("{n} recipes from this file"),
     };
     let lines = [
         ("kitchen", format!("{}, node {} of {}", config.kitchen, config.node, config.nodes.len())),

@@ -1,4 +1,4 @@
-//! `brigade device`: a line of simulated robots, ovens and cameras in one process, each a task with its own connection.
+//! `brigade device`: runs a line of simulated robots, ovens and cameras in one process. Each device is a task with its own connection.
 
 use std::path::PathBuf;
 
@@ -7,27 +7,29 @@ use anyhow::Result;
 use crate::device::line::{self, Line};
 use crate::{protocol, shutdown, telemetry};
 
-/// What the command is told. What is named here goes before what the file says.
+/// Arguments of `brigade device`. They override the line file.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The line: kitchen, brokers, devices and their faults (TOML); without it, 2 + 4 + 2 and 3 cameras
+    /// Read the kitchen, brokers, devices and faults from this TOML file [default: 4 robots, 4 ovens, 3 cameras]
     #[arg(long, value_name = "FILE")]
     line: Option<PathBuf>,
-    /// The kitchen's name
+    /// Connect to the kitchen with this name [default: from --line, or demo]
     #[arg(long)]
     kitchen: Option<protocol::Id>,
-    /// A broker, the preferred one first; repeatable
+    /// Connect to the broker at this URL; repeatable [default: from --line, or mqtt://127.0.0.1:1883]
     #[arg(long, value_name = "URL")]
     broker: Vec<String>,
-    /// So many percent as fast as life: scales the devices' own durations
+    /// Run the devices at this percentage of their normal speed [default: from --line, or 100]
+    ///
+    /// Durations specified in instructions, such as baking times, are not scaled.
     #[arg(long, value_name = "PERCENT")]
     speed_pct: Option<u32>,
-    /// Where physical facts are recorded (JSON lines)
+    /// Record physical events in this file (JSON Lines)
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
 }
 
-/// Runs the line until SIGTERM.
+/// Runs the devices until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
     telemetry::start(&telemetry::Options::default());
     let stop = shutdown::on_signals()?;

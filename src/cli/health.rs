@@ -1,4 +1,4 @@
-//! `brigade health URL`: what a health check asks, for images without curl. It needs no token and no key, and prints nothing when all is well.
+//! `brigade health URL`: a health check for container images without curl. It needs no credentials, and prints nothing on success.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,26 +10,25 @@ use tokio::time::timeout;
 use crate::mqtt::{Client, Error, Event, Options};
 use crate::tls::Dialer;
 
-/// The most characters of a bad answer that are shown.
-const SAID_MAX: usize = 500;
+/// Maximum number of characters printed from an error response.
+const ERROR_CHARS_MAX: usize = 500;
 
-/// What the command is told.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Who is asked: http://host:port or https://host:port, of a controller's API or of a backend; mqtt://host:port or mqtts://host:port, of a broker
+    /// URL to check: http(s)://host:port of a controller or backend, or mqtt(s)://host:port of a broker
     url: String,
-    /// Who signs its certificate (PEM), for https [default: whom this machine trusts]
+    /// Trust this CA certificate (PEM) for https and mqtts [default: system trust store]
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
-    /// Ask only whether the process lives; a controller without a majority lives and is not ready
+    /// Check only that the server is alive, not that it is ready
     #[arg(long)]
     live: bool,
-    /// How long the answer may take, in seconds
+    /// Give up after this many seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 5)]
     limit: u64,
 }
 
-/// Done when the answer is good; else an error with what was said.
+/// Checks the URL once. If the server is not healthy, the error contains its response.
 pub async fn run(args: Args) -> Result<()> {
     if args.url.starts_with("mqtt") {
         return broker(&args).await;
@@ -43,17 +42,17 @@ pub async fn run(args: Args) -> Result<()> {
     if status.is_success() {
         return Ok(());
     }
-    let said: String = answer.text().await.unwrap_or_default().chars().take(SAID_MAX).collect();
-    bail!("{url}: {status}: {}", said.trim())
+    let text: String = answer.text().await.unwrap_or_default().chars().take(ERROR_CHARS_MAX).collect();
+    bail!("{url}: {status}: {}", text.trim())
 }
 
-/// A closed broker that says no to somebody without a key is as well as one that lets him in: it speaks TLS and MQTT.
+/// Checks a broker. A refused login also counts as healthy, because it proves that the broker speaks TLS and MQTT.
 async fn broker(args: &Args) -> Result<()> {
     let dialer = Dialer::towards([args.url.as_str()], args.ca.as_deref())?;
     let client_id = format!("health-{}", std::process::id());
     let mut client = Client::connect(Options { dialer, ..Options::new(&args.url, client_id) })?;
     let answer = timeout(Duration::from_secs(args.limit), client.events.next()).await;
-    match answer.with_context(|| format!("{}: no answer", args.url))? {
+    match answer.with_context(|| format!("{}: no response", args.url))? {
         Some(Event::Connected { .. } | Event::Ended(Error::Refused { .. })) => Ok(()),
         Some(Event::Ended(why)) => bail!("{}: {why}", args.url),
         other => bail!("{}: {other:?}", args.url),

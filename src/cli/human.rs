@@ -1,4 +1,4 @@
-//! `brigade human`: a person with a tablet as a device of a kitchen, until SIGTERM.
+//! `brigade human`: serves the tablet page for a person who does the work of one of the kitchen's devices.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -7,72 +7,75 @@ use anyhow::{Context, Result, ensure};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use crate::device::human::{self, Doors, Station};
+use crate::device::human::{self, PageAccess, Station};
 use crate::device::runtime;
 use crate::protocol::{DeviceId, Id};
 use crate::tls::{self, Acceptor, Dialer, Identity};
 use crate::{shutdown, telemetry};
 
-/// A token that is shorter can be guessed.
+/// Minimum length of the page's token. Shorter tokens could be guessed.
 const TOKEN_CHARACTERS_MIN: usize = 16;
 
-/// What the command is told.
 #[derive(clap::Args)]
 #[command(
-    after_help = "Open the address that it prints on the tablet. docs/HUMAN.md says what a person sees, and how a site is set up."
+    after_help = "Open the printed address on the tablet. docs/operate/pages.md describes the page and its setup."
 )]
 pub struct Args {
-    /// The device's id
+    /// Use this device ID
     #[arg(long)]
     id: DeviceId,
-    /// The kitchen's name
+    /// Connect to the kitchen with this name
     #[arg(long, default_value = "demo")]
     kitchen: Id,
-    /// A broker, the preferred one first; repeatable
+    /// Connect to the broker at this URL; repeatable, in order of preference
     #[arg(long, value_name = "URL", default_value = "mqtt://127.0.0.1:1883")]
     broker: Vec<String>,
-    /// Where the person stands
+    /// Set the station where the person works
     #[arg(long, value_enum, default_value = "after-oven")]
     station: Station,
-    /// The part of the kitchen
+    /// Set the zone where the person works
     #[arg(long)]
     zone: Option<Id>,
-    /// A file that holds the device's key at the brokers; its user name is its id
+    /// Log in to the broker with the password in this file
+    ///
+    /// The user name is the device ID.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
-    /// Who signs the brokers' certificates (PEM), for mqtts
+    /// Trust this CA certificate (PEM) for mqtts
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
-    /// Where the tablet's page is; beyond loopback it needs --token-file
+    /// Serve the page on this address; non-loopback addresses require --token-file
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7480")]
     listen: SocketAddr,
-    /// A file that holds the token that the page asks for
+    /// Require the token in this file to open the page
+    ///
+    /// The token must have at least 16 characters.
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
-    /// A name besides its addresses under which the page may be opened; repeatable
+    /// Also serve the page under this host name; repeatable
     #[arg(long, value_name = "HOST")]
     name: Vec<String>,
-    /// The page's certificate (PEM), for https
+    /// Serve the page over https with this certificate (PEM)
     #[arg(long, value_name = "FILE", requires = "tls_key")]
     tls_cert: Option<PathBuf>,
-    /// The key to it
+    /// Use this private key (PEM) for the certificate
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
     tls_key: Option<PathBuf>,
-    /// The other devices are those of `brigade device`: what the person says that he did is done to their world
+    /// Apply the person's actions to the devices simulated by `brigade device`
     #[arg(long)]
     simulated: bool,
 }
 
-/// Runs until SIGTERM.
+/// Serves the page until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
     telemetry::start(&telemetry::Options::default());
     let stop = shutdown::on_signals()?;
     let options = args.options()?;
     let listener = TcpListener::bind(args.listen).await;
-    let listener = listener.with_context(|| format!("can't listen at {}", args.listen))?;
+    let listener = listener.with_context(|| format!("can't listen on {}", args.listen))?;
     let acceptor = args.acceptor(&stop)?;
     let scheme = if acceptor.is_some() { "https" } else { "http" };
-    println!("the tablet's page is at {scheme}://{}", listener.local_addr()?);
+    println!("the tablet page is at {scheme}://{}", listener.local_addr()?);
     Ok(human::run(options, listener, acceptor, stop).await?)
 }
 
@@ -81,7 +84,7 @@ impl Args {
         let token = self.token_file.as_deref().map(secret).transpose()?;
         ensure!(
             token.is_some() || self.listen.ip().is_loopback(),
-            "whoever reaches {} could press for the person: name a --token-file, or listen on loopback",
+            "anyone who can reach {} could impersonate the person: add a --token-file, or listen on loopback",
             self.listen
         );
         let long = token.as_ref().is_none_or(|token| token.chars().count() >= TOKEN_CHARACTERS_MIN);
@@ -89,7 +92,7 @@ impl Args {
         let mut device = runtime::Options::new(self.kitchen.clone(), self.id.clone(), self.broker.clone());
         device.password = self.key_file.as_deref().map(secret).transpose()?;
         device.dialer = self.ca.as_deref().map(Dialer::trusting).transpose()?.unwrap_or_default();
-        let doors = Doors { names: self.name.clone(), token: token.as_deref().map(Doors::digest) };
+        let doors = PageAccess { names: self.name.clone(), token: token.as_deref().map(PageAccess::digest) };
         Ok(human::Options {
             station: self.station,
             zone: self.zone.clone(),
@@ -99,7 +102,7 @@ impl Args {
         })
     }
 
-    /// TLS, where a certificate is named. It is read again when it changes.
+    /// Returns a TLS acceptor if a certificate is configured. The certificate is reloaded when it changes.
     fn acceptor(&self, stop: &CancellationToken) -> Result<Option<Acceptor>> {
         let (Some(cert), Some(key)) = (&self.tls_cert, &self.tls_key) else { return Ok(None) };
         let identity = Identity::load(cert, key)?;
@@ -108,8 +111,8 @@ impl Args {
     }
 }
 
-/// What a file holds, without the end of its line. A secret stands on no command line: everybody on the machine reads those.
+/// Reads a secret from a file. Secrets are not arguments, because every user of the machine can read the command line.
 fn secret(path: &Path) -> Result<String> {
-    let text = std::fs::read_to_string(path).with_context(|| format!("{} can't be read", path.display()))?;
+    let text = std::fs::read_to_string(path).with_context(|| format!("can't read {}", path.display()))?;
     Ok(text.trim().to_owned())
 }

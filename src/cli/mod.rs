@@ -1,4 +1,4 @@
-//! The program's subcommands. This is the top layer: it may use anything and nothing uses it.
+//! Subcommands of `brigade`. This is the top layer: it may use every other module, but no other module may use it.
 
 use std::process::ExitCode;
 
@@ -18,7 +18,7 @@ pub mod human;
 pub mod local;
 pub mod simulate;
 
-/// Runs kitchens of pizza-cooking robots, and does not stop.
+/// Control kitchens of pizza-cooking robots.
 #[derive(Parser)]
 #[command(name = "brigade", version, about, max_term_width = 100)]
 struct Cli {
@@ -30,36 +30,39 @@ struct Cli {
 enum Command {
     /// Run one controller replica of a kitchen
     Controller(controller::Args),
-    /// Run an instance of the main backend, which gives orders to kitchens
+    /// Run an instance of the main backend, which assigns orders to kitchens
     Backend(backend::Args),
     /// Run a line of simulated robots, ovens and cameras
     Device(device::Args),
-    /// Run the tablet of a person who works as a device of a kitchen
+    /// Serve the tablet page for a person who does a device's work
     Human(human::Args),
     /// Run an MQTT broker, for tests and small sites
+    ///
+    /// `brigade ctl devices enrol` writes the password file and the access rules. `brigade certs issue` writes the TLS files.
     Broker(broker::Args),
     /// Run a whole kitchen on this machine and cook some orders
     Demo(demo::Args),
-    /// Cook orders on a line of devices in virtual time, to plan a kitchen
+    /// Simulate a line of devices in virtual time, to plan a kitchen
     Simulate(simulate::Args),
-    /// Make and look at the certificates of a kitchen
+    /// Issue and show a kitchen's certificates
     Certs(certs::Args),
-    /// Ask a controller or backend whether it lives and may get requests, for health checks
+    /// Check whether a controller, backend or broker is healthy
     Health(health::Args),
-    /// Look after a running kitchen
+    /// Operate a running kitchen
     Ctl(ctl::Command),
-    /// Print what a shell needs to complete this program's words
+    /// Print a shell completion script
     Completions(completions::Args),
 }
 
-/// Runs the program. Exit codes: 0 done, 1 failed or refused, 2 wrong usage, 3 unreachable, 70 storage not to be trusted.
+/// Runs the program. Exit codes: 0 success, 1 failed or refused, 2 invalid arguments or configuration, 3 kitchen unreachable, 70 storage
+/// can't be trusted.
 pub fn main() -> ExitCode {
     let cli = Cli::parse();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
         Err(error) => {
-            eprintln!("brigade: no runtime: {error}");
+            eprintln!("brigade: can't start the async runtime: {error}");
             return ExitCode::FAILURE;
         }
     };
@@ -86,15 +89,14 @@ fn exit_code(result: anyhow::Result<()>) -> ExitCode {
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("brigade: {}", sentence(&error));
+            eprintln!("brigade: {}", format_error(&error));
             ExitCode::FAILURE
         }
     }
 }
 
-/// An error and its causes in one line. Never a backtrace, whatever the environment says; a cause that the line before it already quotes
-/// is left out.
-fn sentence(error: &anyhow::Error) -> String {
+/// Returns an error and its causes as one line, without a backtrace. Omits a cause if the preceding text already contains it.
+fn format_error(error: &anyhow::Error) -> String {
     let mut parts: Vec<String> = Vec::new();
     for cause in error.chain() {
         let lines: Vec<String> = cause.to_string().lines().map(|line| line.trim().to_owned()).collect();
@@ -114,15 +116,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_line_is_free_of_contradictions() {
+    fn command_line_definition_is_valid() {
         Cli::command().debug_assert();
     }
 
     #[test]
-    fn an_error_is_one_line_and_says_nothing_twice() {
+    fn format_error_omits_repeated_causes_and_newlines() {
         let error = anyhow!("port in use").context("can't start: port in use\n  Suggestion: lsof").context("node 1");
-        assert_eq!(sentence(&error), "node 1: can't start: port in use Suggestion: lsof");
+        assert_eq!(format_error(&error), "node 1: can't start: port in use Suggestion: lsof");
         let missing = std::fs::read("/no/such/file").context("the line file").unwrap_err();
-        assert!(!sentence(&missing).contains("stack"), "{}", sentence(&missing));
+        assert!(!format_error(&missing).contains("stack"), "{}", format_error(&missing));
     }
 }

@@ -1,4 +1,4 @@
-//! Orders that will come: all at once, at a rate with peaks, or from a file.
+//! Orders for a simulation: all at the start, at a rate with a peak, or from a file.
 
 use crate::kitchen::recipe::Gates;
 use crate::kitchen::{Millis, Recipe, RecipeId};
@@ -6,18 +6,18 @@ use crate::kitchen::{Millis, Recipe, RecipeId};
 use super::chance::Chance;
 use super::plan::{Arrival, BadPlan};
 
-/// So many orders of one pizza each, all at the start; what they are goes round the menu.
+/// Returns orders for one pizza each, all placed at the start. They use the menu's recipes in turn.
 pub fn at_once(menu: &[Recipe], pizzas: usize, promise_ms: Option<Millis>) -> Vec<Arrival> {
     let order = |n: usize| Arrival { at: 0, items: vec![menu[n % menu.len()].id.clone()], promise_ms, priority: 0 };
     (0..pizzas).map(order).collect()
 }
 
-/// So many recipes as the reference set has them (docs/SCHEDULING.md): each span drawn anew, a window of 25 s, no cameras. Every pizza of
-/// the set has a recipe of its own, so that nothing can be learned from the one before.
+/// Returns recipes like those in the reference set (docs/plan/scheduling.md): random times, a window of 25 s, no cameras. Every pizza in
+/// the set has its own recipe, so that the kitchen can't learn times from previous pizzas.
 pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
     let mut chance = Chance::new(seed.wrapping_mul(7_919).wrapping_add(13));
     let mut recipe = |n: usize| Recipe {
-        id: format!("p{n}").parse().expect("a letter and a number are an id"),
+        id: format!("p{n}").parse().expect("a letter and a number are a valid ID"),
         version: 0,
         title: format!("Pizza {n} of the reference set"),
         prep_ms: chance.between(45_000, 90_000),
@@ -32,20 +32,20 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
     (0..pizzas).map(&mut recipe).collect()
 }
 
-/// Orders at a rate.
+/// Rate at which orders arrive.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Rate {
-    /// Pizzas in an hour, away from the peak.
+    /// Pizzas per hour outside the peak.
     pub pizzas_per_hour: f64,
-    /// For how long orders come.
+    /// Time during which orders arrive.
     pub span_ms: Millis,
-    /// In the middle third, so many times as many.
+    /// Factor by which the rate is multiplied in the middle third of this time.
     pub peak: f64,
-    /// An order has one pizza up to so many.
+    /// Maximum number of pizzas in an order.
     pub items_max: u64,
 }
 
-/// Orders that know nothing of each other (a Poisson process), with a peak in the middle third.
+/// Returns orders that arrive independently of each other (a Poisson process), with a peak in the middle third of the time.
 pub fn at_rate(menu: &[Recipe], rate: Rate, seed: u64) -> Vec<Arrival> {
     let mut chance = Chance::new(seed ^ 0x5EED_0F0D_DE55);
     let items_mean = (1 + rate.items_max) as f64 / 2.0;
@@ -68,7 +68,7 @@ pub fn at_rate(menu: &[Recipe], rate: Rate, seed: u64) -> Vec<Arrival> {
     }
 }
 
-/// Orders from text: one a line, `seconds recipe[,recipe…] [promise_seconds] [priority]`; `#` begins a comment.
+/// Parses orders, one per line: `seconds recipe[,recipe…] [promise_seconds] [priority]`. `#` begins a comment.
 pub fn from_text(text: &str, menu: &[Recipe]) -> Result<Vec<Arrival>, BadPlan> {
     let mut arrivals = Vec::new();
     for (number, line) in text.lines().enumerate() {
@@ -89,7 +89,7 @@ fn from_line(line: &str, menu: &[Recipe]) -> Result<Arrival, String> {
     };
     let seconds = |text: &str| {
         let seconds = text.parse::<f64>().ok().filter(|s| (0.0..=1e7).contains(s));
-        seconds.map(|s| (s * 1_000.0) as Millis).ok_or_else(|| format!("{text:?} is no number of seconds"))
+        seconds.map(|s| (s * 1_000.0) as Millis).ok_or_else(|| format!("{text:?} is not a number of seconds"))
     };
     let recipe = |name: &str| -> Result<RecipeId, String> {
         let known = menu.iter().find(|r| r.id.as_str() == name).map(|r| r.id.clone());
@@ -100,7 +100,7 @@ fn from_line(line: &str, menu: &[Recipe]) -> Result<Arrival, String> {
         items: items.split(',').map(recipe).collect::<Result<_, _>>()?,
         promise_ms: rest.first().map(|text| seconds(text)).transpose()?,
         priority: match rest.get(1) {
-            Some(text) => text.parse().map_err(|_| format!("{text:?} is no priority: use -128 to 127"))?,
+            Some(text) => text.parse().map_err(|_| format!("{text:?} is not a priority: use -128 to 127"))?,
             None => 0,
         },
     })
@@ -112,7 +112,7 @@ mod tests {
     use crate::kitchen::recipe::built_in_menu;
 
     #[test]
-    fn a_file_of_orders_is_read_and_its_mistakes_are_named() {
+    fn from_text_parses_orders_and_reports_line_number_of_error() {
         let menu = built_in_menu();
         let text = "# evening\n90 funghi,diavola 1200 5\n0 margherita  # first\n";
         let arrivals = from_text(text, &menu).unwrap();
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn orders_come_at_the_rate_that_was_asked_for_with_the_peak_in_the_middle() {
+    fn number_of_pizzas_matches_requested_rate_inside_and_outside_peak() {
         let menu = built_in_menu();
         let rate = Rate { pizzas_per_hour: 60.0, span_ms: 30 * 3_600_000, peak: 2.0, items_max: 3 };
         let arrivals = at_rate(&menu, rate, 3);

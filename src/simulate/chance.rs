@@ -1,13 +1,14 @@
-//! Chance from a seed: SplitMix64, so that a plan and a seed always give the same result, on every machine and in every release.
+//! Random numbers derived from a seed. The generator is SplitMix64, so that the same plan and seed give the same result on every machine
+//! and in every release.
 
 use crate::kitchen::Millis;
 
-/// A source of chance.
+/// Random number generator.
 #[derive(Clone, Debug)]
 pub struct Chance(u64);
 
 impl Chance {
-    /// The source of this seed.
+    /// Creates a generator with the given seed.
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
@@ -20,27 +21,27 @@ impl Chance {
         z ^ (z >> 31)
     }
 
-    /// A whole number from `from` to `to`, both included.
+    /// Returns an integer from `from` to `to`, both inclusive.
     pub fn between(&mut self, from: u64, to: u64) -> u64 {
         from + self.next() % (to - from + 1)
     }
 
-    /// A number from 0 up to, but not including, 1.
+    /// Returns a number from 0 (inclusive) to 1 (exclusive).
     pub fn unit(&mut self) -> f64 {
         (self.next() >> 11) as f64 / (1u64 << 53) as f64
     }
 
-    /// True in so many of a thousand cases.
+    /// Returns true with a probability of `permille` in a thousand.
     pub fn happens(&mut self, permille: u64) -> bool {
         self.between(0, 999) < permille
     }
 
-    /// A span drawn from the exponential distribution with this mean: the time between events that know nothing of each other.
+    /// Returns a random time between two independent events. It is exponentially distributed with the given mean.
     pub fn span(&mut self, mean_ms: Millis) -> Millis {
         (-(1.0 - self.unit()).ln() * mean_ms as f64).round() as Millis
     }
 
-    /// A span that differs from `ms` by at most so many thousandths, all equally likely.
+    /// Returns a uniformly distributed random time that differs from `ms` by at most `permille` thousandths.
     pub fn about(&mut self, ms: Millis, permille: u64) -> Millis {
         if permille == 0 {
             return ms;
@@ -55,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spans_have_the_mean_that_was_asked_for_and_noise_keeps_its_bounds() {
+    fn random_durations_have_requested_mean_and_maximum_deviation() {
         let mut chance = Chance::new(7);
         let mean = (0..20_000).map(|_| chance.span(1_000)).sum::<u64>() / 20_000;
         assert!((950..1_050).contains(&mean), "{mean}");

@@ -1,5 +1,5 @@
-//! A model device: it takes instructions, holds what lies on its lanes, and says how it is. It has no protocol session: what it is
-//! told arrives, and nothing arrives twice.
+//! Model of a device: it accepts instructions, holds items on its lanes, and reports its state. It has no protocol session: every
+//! instruction arrives exactly once.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +9,12 @@ use crate::kitchen::{
     InstructionId, Lane, Millis, Mode, Report, Task, TaskReport, TaskState,
 };
 
-/// How long a camera looks.
-const LOOK_MS: Millis = 200;
+/// Typical time of an action, as stated in the device's facts.
+const TYPICAL_MS: Millis = 200;
 
-/// A task on the device.
+/// A task on the device, with its progress.
 #[derive(Clone, Debug)]
-pub struct Doing {
+pub struct Work {
     pub task: Task,
     pub state: TaskState,
     pub started_at: Millis,
@@ -30,16 +30,16 @@ pub struct Machine {
     pub boot: u64,
     pub is_up: bool,
     pub holds: BTreeMap<Lane, Content>,
-    pub tasks: BTreeMap<AttemptId, Doing>,
+    pub tasks: BTreeMap<AttemptId, Work>,
     pub results: Vec<(InstructionId, CommandResult)>,
     pub is_changed: bool,
     rev: u64,
 }
 
 impl Machine {
-    /// A device that was just switched on.
+    /// Creates a device that has just been switched on.
     pub fn new(id: String, kind: DeviceKind, lanes: u32) -> Self {
-        let action = |a: &Action| ActionFact { action: *a, typ_ms: LOOK_MS, max_ms: 3_600_000 };
+        let action = |a: &Action| ActionFact { action: *a, typ_ms: TYPICAL_MS, max_ms: 3_600_000 };
         let facts = Facts {
             kind,
             model: "model".to_owned(),
@@ -53,7 +53,7 @@ impl Machine {
             orphan_ms: 10_000,
         };
         Self {
-            id: id.parse().expect("the names that a plan gives are ids"),
+            id: id.parse().expect("the device names in a plan are valid IDs"),
             facts,
             boot: 1,
             is_up: true,
@@ -69,31 +69,31 @@ impl Machine {
         matches!(self.facts.kind, DeviceKind::BeforeOven | DeviceKind::AfterOven)
     }
 
-    /// Takes a task; it starts at once, unless it is a bake whose slot is empty.
+    /// Accepts a task. The task starts immediately, unless it is a bake and the slot is still empty.
     pub fn accept(&mut self, instruction: InstructionId, task: Task) {
-        let doing = Doing { task, state: TaskState::Waiting, started_at: 0, takes_ms: 0, code: String::new() };
-        self.tasks.insert(doing.task.attempt, doing);
-        self.answer(instruction, CommandResult::Done);
+        let work = Work { task, state: TaskState::Waiting, started_at: 0, takes_ms: 0, code: String::new() };
+        self.tasks.insert(work.task.attempt, work);
+        self.record_result(instruction, CommandResult::Done);
     }
 
-    /// Ends a task, where that can still be done: what is being moved is moved to its end.
+    /// Cancels a task if that is still possible. A load, unload or discard that has already started is completed instead.
     pub fn cancel(&mut self, instruction: InstructionId, attempt: AttemptId) {
-        if let Some(doing) = self.tasks.get_mut(&attempt) {
-            let moves = matches!(doing.task.action, Action::Load | Action::Unload | Action::Discard);
-            let ends = match doing.state {
+        if let Some(work) = self.tasks.get_mut(&attempt) {
+            let moves = matches!(work.task.action, Action::Load | Action::Unload | Action::Discard);
+            let ends = match work.state {
                 TaskState::Waiting => true,
                 TaskState::Running | TaskState::Paused => !moves,
                 _ => false,
             };
             if ends {
-                doing.state = TaskState::Cancelled;
+                work.state = TaskState::Cancelled;
             }
         }
-        self.answer(instruction, CommandResult::Done);
+        self.record_result(instruction, CommandResult::Done);
     }
 
-    /// Says what became of an instruction; the last few are remembered.
-    pub fn answer(&mut self, instruction: InstructionId, result: CommandResult) {
+    /// Records the result of an instruction. Only the last 16 results are kept.
+    pub fn record_result(&mut self, instruction: InstructionId, result: CommandResult) {
         if self.results.len() >= 16 {
             self.results.remove(0);
         }
@@ -101,17 +101,17 @@ impl Machine {
         self.is_changed = true;
     }
 
-    /// Tasks that may start now.
+    /// Returns the tasks that can start now.
     pub fn startable(&self) -> Vec<AttemptId> {
-        let may = |d: &&Doing| {
+        let may = |d: &&Work| {
             let ready = d.task.after.is_none() || self.holds.contains_key(&d.task.lane);
             d.state == TaskState::Waiting && ready
         };
         self.tasks.values().filter(may).map(|d| d.task.attempt).collect()
     }
 
-    /// A new life after a failure: a person has emptied it.
-    pub fn comes_back(&mut self) {
+    /// Restarts the device after a failure. It gets a new boot ID, and is empty because a person has cleared it.
+    pub fn restart(&mut self) {
         self.boot += 1;
         self.rev = 0;
         self.is_up = true;
@@ -121,11 +121,11 @@ impl Machine {
         self.is_changed = true;
     }
 
-    /// Its whole state.
+    /// Returns a report of the device's whole state.
     pub fn report(&mut self, fence: Epoch) -> Report {
         self.rev += 1;
         self.is_changed = false;
-        let task = |d: &Doing| TaskReport {
+        let task = |d: &Work| TaskReport {
             attempt: d.task.attempt,
             state: d.state,
             code: d.code.clone(),

@@ -1,8 +1,8 @@
-//! What-if for people who plan a kitchen: the real state machine with its real scheduler, and model devices, in virtual time.
+//! Simulation for planning a kitchen: the real state machine and scheduler, with simulated devices and in virtual time.
 //!
-//! `Plan` says which line, which menu, which orders, what fails and how often; `run` cooks it through and returns what came of it.
-//! Nothing here is consensus, brokers or clocks: one replica that never fails, and devices that obey at once. For those see
-//! `tests/simulation`. The same plan and seed give the same result.
+//! `Plan` describes the line, the menu, the orders and the failures; `run` simulates it and returns the outcome. There is one replica,
+//! which never fails, and the devices obey immediately. `tools/simulation` also simulates consensus, brokers and clocks. The same plan and
+//! seed always give the same result.
 
 pub mod arrivals;
 pub mod chance;

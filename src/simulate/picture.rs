@@ -1,7 +1,7 @@
-//! A picture of a run, as SVG: what every lane of every device did and when, and below it how long orders took until they were ready.
+//! Draws a run as SVG: the tasks on every lane of every device, and below them how long each order took.
 //!
-//! Both share one time axis, so that a queue below can be seen in the devices above. Written by hand, without any library: a
-//! picture is rectangles, lines and text. It has its own white ground, so that it can be read in dark viewers as well.
+//! Both charts share one time axis, so that a queue below can be matched with the devices above. The SVG is written without a library,
+//! because it contains only simple shapes and text. Its white background keeps it readable in dark viewers.
 
 mod chart;
 mod ready;
@@ -12,20 +12,20 @@ use crate::kitchen::report::Job;
 use super::plan::Plan;
 use super::result::Outcome;
 
-/// Left of the axes: names.
+/// Space to the left of the charts, for names.
 const LEFT: f64 = 92.0;
-/// Right of the axes.
+/// Space to the right of the charts.
 const RIGHT: f64 = 24.0;
-/// The title and the legend.
+/// Height of the title and the legend.
 const TOP: f64 = 64.0;
-/// One lane.
+/// Height of one lane.
 const ROW: f64 = 18.0;
-/// Between the two charts, and below them: the labels of the time axis.
+/// Height of the time axis's labels, below each chart.
 const AXIS: f64 = 44.0;
-/// The chart of ready times.
+/// Height of the lower chart, which shows when orders were ready.
 const READY: f64 = 180.0;
 
-/// Kinds of work, with their colour in the legend.
+/// Kinds of work, with their colours.
 const COLOURS: [(&str, &str, &[Job]); 8] = [
     ("prep", "#4e79a7", &[Job::Prep]),
     ("load", "#a0cbe8", &[Job::Load]),
@@ -36,10 +36,10 @@ const COLOURS: [(&str, &str, &[Job]); 8] = [
     ("inspect", "#b07aa1", &[Job::InspectPrep, Job::InspectBake, Job::InspectFinish]),
     ("discard", "#4a4a4a", &[Job::Discard]),
 ];
-/// What went wrong.
+/// Colour of failures and late orders.
 const FAILED: &str = "#d1001f";
 
-/// Where moments are on the page.
+/// Maps times to positions on the page.
 #[derive(Clone, Copy)]
 struct Scale {
     width: f64,
@@ -47,7 +47,8 @@ struct Scale {
 }
 
 impl Scale {
-    /// A minute has at least nine pixels, so that a transfer of eight seconds can be seen; a page of at most 24,000 pixels can be shown.
+    /// Returns the scale for a run. A minute is at least 9 pixels wide, so that a transfer of 8 s is visible. Only very long runs are drawn
+    /// narrower, because viewers can't show pages much wider than 24,000 pixels.
     fn of(outcome: &Outcome) -> Self {
         let ends = outcome.spans.iter().map(|s| s.until).chain(outcome.order_results.iter().filter_map(|o| o.ready_at));
         let until = ends.max().unwrap_or(0).max(60_000);
@@ -59,7 +60,7 @@ impl Scale {
         LEFT + self.width * at as f64 / self.until as f64
     }
 
-    /// Whole minutes between two marks of the axis, so that labels do not touch.
+    /// Returns the number of minutes between two marks on the time axis. It is large enough that their labels do not overlap.
     fn minutes_between_marks(self) -> u64 {
         let pixels_per_minute = self.width / (self.until as f64 / 60_000.0);
         let steps = [1, 2, 5, 10, 15, 30, 60, 120, 240, 480, 1_440];
@@ -67,7 +68,7 @@ impl Scale {
     }
 }
 
-/// The picture of a run under a title.
+/// Draws a run, with a title.
 pub fn svg(title: &str, plan: &Plan, outcome: &Outcome) -> String {
     let scale = Scale::of(outcome);
     let rows = chart::rows(plan);
@@ -102,7 +103,7 @@ fn legend() -> String {
     drawn + &cross(x, 34.0, x + 12.0, 46.0) + &text(x + 17.0, 44.0, "start", "", "cut short by a failure")
 }
 
-/// Marks every few minutes, as thin lines across a chart, with labels below it.
+/// Draws thin lines across a chart at regular times, with labels below it.
 fn time_axis(scale: Scale, top: f64, bottom: f64) -> String {
     let step = scale.minutes_between_marks();
     let mut drawn = String::new();
@@ -119,7 +120,7 @@ fn line(x1: f64, y1: f64, x2: f64, y2: f64, colour: &str) -> String {
     format!("<line x1=\"{x1:.1}\" y1=\"{y1:.1}\" x2=\"{x2:.1}\" y2=\"{y2:.1}\" stroke=\"{colour}\"/>\n")
 }
 
-/// What is marked as gone wrong.
+/// Draws a cross, which marks a failure.
 fn cross(x1: f64, y1: f64, x2: f64, y2: f64) -> String {
     let path = format!("M{x1:.1} {y1:.1}L{x2:.1} {y2:.1}M{x1:.1} {y2:.1}L{x2:.1} {y1:.1}");
     format!("<path class=\"failure\" d=\"{path}\" stroke=\"{FAILED}\" stroke-width=\"1.6\" fill=\"none\"/>\n")
@@ -129,7 +130,7 @@ fn text(x: f64, y: f64, anchor: &str, more: &str, content: &str) -> String {
     format!("<text x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"{anchor}\" {more}>{}</text>\n", escaped(content))
 }
 
-/// Names come from outside: none of them may end a tag or an attribute.
+/// Escapes text for XML, because names come from the user.
 fn escaped(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for c in text.chars() {
@@ -139,7 +140,7 @@ fn escaped(text: &str) -> String {
             '>' => safe += "&gt;",
             '"' => safe += "&quot;",
             '\'' => safe += "&#39;",
-            // XML can not hold the other control characters, however they are written.
+            // XML does not allow most control characters, not even escaped.
             c if c.is_control() => safe.push(' '),
             c => safe.push(c),
         }
@@ -147,7 +148,7 @@ fn escaped(text: &str) -> String {
     safe
 }
 
-/// Minutes and seconds.
+/// Formats a time as minutes and seconds.
 fn clock(at: Millis) -> String {
     format!("{}:{:02}", at / 60_000, at / 1_000 % 60)
 }

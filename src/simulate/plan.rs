@@ -1,25 +1,23 @@
-//! What is to be simulated: a line of devices, a menu, orders, failures, and the site's settings.
+//! Input for a simulation: a line of devices, a menu, orders, failures, and the site's settings.
 
 use crate::kitchen::{DeviceKind, Millis, Recipe, RecipeId, Settings};
 
-/// How many devices of each kind there are.
+/// Number of devices of each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinePlan {
     /// Robots before the ovens.
     pub before: u32,
-    /// Ovens.
     pub ovens: u32,
-    /// Slots of each oven.
+    /// Slots in each oven.
     pub slots_per_oven: u32,
     /// Robots after the ovens.
     pub after: u32,
-    /// Cameras.
     pub cameras: u32,
 }
 
 impl LinePlan {
-    /// What stands in the line, in the order in which pizzas pass it: the beginning of the devices' names, their kind, how many they
-    /// are, and lanes of each. The first device of a kind is number 1.
+    /// Returns an entry for each kind of device: the prefix of the devices' IDs, the kind, the number of devices, and the number of lanes
+    /// per device. The devices of each kind are numbered from 1.
     pub fn devices(&self) -> [(&'static str, DeviceKind, u32, u32); 4] {
         [
             ("b", DeviceKind::BeforeOven, self.before, 1),
@@ -44,7 +42,7 @@ impl std::fmt::Display for LinePlan {
     }
 }
 
-/// Why a plan can't be simulated.
+/// Reason why a plan can't be simulated.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct BadPlan(pub String);
@@ -52,12 +50,11 @@ pub struct BadPlan(pub String);
 impl std::str::FromStr for LinePlan {
     type Err = BadPlan;
 
-    /// `2/4/2`, `2/4x2/2` (ovens with two slots), `2/4/2/3` (with three cameras).
+    /// Parses `2/4/2`, `2/4x2/2` (ovens with two slots) or `2/4/2/3` (three cameras).
     fn from_str(text: &str) -> Result<Self, BadPlan> {
         let bad = || {
-            let use_this =
-                "use before/ovens/after, as in 2/4/2; 2/4x2/2 for ovens of two slots, 2/4/2/3 with three cameras";
-            BadPlan(format!("{text:?} is no line: {use_this}"))
+            let use_this = "use before/ovens/after, as in 2/4/2. Add x2 for ovens with two slots (2/4x2/2), and /3 for three cameras (2/4/2/3)";
+            BadPlan(format!("{text:?} is not a line layout: {use_this}"))
         };
         let parts: Vec<&str> = text.split('/').collect();
         let [before, ovens, after, rest @ ..] = parts.as_slice() else { return Err(bad()) };
@@ -77,64 +74,61 @@ impl std::str::FromStr for LinePlan {
         };
         if line.before == 0 || line.ovens == 0 || line.after == 0 || !(1..=16).contains(&line.slots_per_oven) {
             return Err(BadPlan(format!(
-                "line {text} can't cook: it needs a robot before, an oven of 1 to 16 slots and a robot after"
+                "line {text} can't make pizzas: it needs a robot before the ovens, an oven with 1 to 16 slots, and a robot after the ovens"
             )));
         }
         Ok(line)
     }
 }
 
-/// An order that will come.
+/// An order, with its time of arrival.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Arrival {
-    /// When, in milliseconds from the start.
+    /// Time of arrival, in milliseconds from the start.
     pub at: Millis,
-    /// What.
+    /// Recipe of each pizza.
     pub items: Vec<RecipeId>,
-    /// When it is promised, from its arrival; None as the site promises.
+    /// Promised time in milliseconds from the arrival. None means the site's default.
     pub promise_ms: Option<Millis>,
-    /// Higher goes first.
+    /// Priority. Orders with a higher number go first.
     pub priority: i8,
 }
 
-/// How often devices of the line fail.
+/// How often devices fail and cameras reject a pizza, and how long repairs take.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Failures {
-    /// Mean time between failures of one robot; 0 for never.
+    /// Mean time between failures of one robot; 0 if robots never fail.
     pub robots_mtbf_ms: Millis,
-    /// The same for one oven.
+    /// Mean time between failures of one oven; 0 if ovens never fail.
     pub ovens_mtbf_ms: Millis,
-    /// Mean time until it works again.
+    /// Mean time to repair a device.
     pub mttr_ms: Millis,
-    /// Of a thousand verdicts, so many are bad.
+    /// Bad verdicts per thousand inspections.
     pub bad_permille: u64,
 }
 
-/// Everything about one run.
+/// Input for one run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The devices.
     pub line: LinePlan,
-    /// The menu.
     pub menu: Vec<Recipe>,
-    /// The orders, by arrival.
+    /// Orders, sorted by arrival.
     pub arrivals: Vec<Arrival>,
-    /// What fails.
     pub failures: Failures,
-    /// What the site decides.
+    /// The site's settings.
     pub settings: Settings,
-    /// Each action takes up to so many thousandths more or less than planned.
+    /// Maximum deviation of an action's duration from the planned duration, in thousandths.
     pub noise_permille: u64,
-    /// How long a message takes between the controller and a device, one way.
+    /// One-way latency between the controller and a device.
     pub link_ms: Millis,
-    /// How long a person takes to answer a question.
+    /// Time that a person takes to decide an incident.
     pub person_ms: Millis,
-    /// Decides everything that chance decides.
+    /// Seed for all random numbers.
     pub seed: u64,
 }
 
 impl Plan {
-    /// A line with a menu and nothing to do yet: no noise, no failures.
+    /// Creates a plan without orders, noise or failures.
     pub fn new(line: LinePlan, menu: Vec<Recipe>) -> Self {
         Self {
             line,
@@ -155,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_read_as_it_is_written() {
+    fn line_plan_round_trips_and_rejects_invalid_text() {
         for text in ["2/4/2", "2/4x2/2", "6/10/3/3"] {
             assert_eq!(text.parse::<LinePlan>().unwrap().to_string(), text);
         }

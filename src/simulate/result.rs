@@ -1,4 +1,4 @@
-//! What came of a run: counts, times beside the limit, and who did what when.
+//! Outcome of a run: counts, times and their theoretical limits, and the tasks of every device.
 
 use std::collections::BTreeMap;
 
@@ -15,20 +15,16 @@ use super::plan::{Arrival, Plan};
 /// One task on one lane of a device.
 #[derive(Clone, Debug, Serialize)]
 pub struct Span {
-    /// The device.
     pub device: String,
-    /// Its lane.
     pub lane: u8,
-    /// What was done.
     pub job: Job,
-    /// At which pizza.
     #[serde(serialize_with = "as_text")]
     pub pizza: PizzaId,
-    /// From this moment …
+    /// Start, in milliseconds from the start of the run.
     pub from: Millis,
-    /// … until this one, in milliseconds from the start.
+    /// End, in milliseconds from the start of the run.
     pub until: Millis,
-    /// Empty, or why it ended early.
+    /// Reason for an early end; empty if the task was completed.
     pub how: &'static str,
 }
 
@@ -36,65 +32,62 @@ fn as_text<S: serde::Serializer>(pizza: &PizzaId, to: S) -> Result<S::Ok, S::Err
     to.collect_str(pizza)
 }
 
-/// An order of the run.
+/// Result of an order.
 #[derive(Clone, Debug, Serialize)]
 pub struct OrderResult {
-    /// When it came.
+    /// Time of the order's arrival.
     pub placed_at: Millis,
-    /// When it was promised.
     pub promised_at: Millis,
-    /// When all of it was packed; None where that never was.
+    /// Time at which all pizzas were packed. None if that never happened.
     pub ready_at: Option<Millis>,
-    /// How many pizzas.
+    /// Number of pizzas.
     pub pizzas: usize,
 }
 
-/// What came of a run. Times in milliseconds.
+/// Outcome of a run. Times are in milliseconds.
 #[derive(Clone, Debug, Serialize)]
 pub struct Outcome {
-    /// The line, as in 2/4/2.
+    /// The line, such as 2/4/2.
     pub line: String,
     /// Orders that were accepted.
     pub orders: usize,
-    /// Orders that were refused, with the reason of the first.
+    /// Orders that were refused.
     pub refused: usize,
-    /// Why the first was refused.
+    /// Reason for the first refusal.
     pub refused_why: Option<String>,
     /// Pizzas packed.
     pub packed: u64,
     /// Pizzas that burnt.
     pub burnt: u64,
-    /// Pizzas made again for any reason.
+    /// Pizzas remade for any reason.
     pub remade: u64,
-    /// The same by reason.
+    /// Pizzas remade, by reason.
     pub remade_by: BTreeMap<String, u64>,
-    /// From the first order to the last pizza.
+    /// Time from the first order to the last packed pizza.
     pub makespan_ms: Millis,
-    /// No schedule is faster, without failures and with the times of the recipes.
+    /// Lower bound on the makespan of any schedule, without failures and with the recipes' times.
     pub lower_bound_ms: Millis,
-    /// What bounds it.
+    /// The limit that determines the lower bound.
     pub bounded_by: &'static str,
-    /// makespan / lower bound.
+    /// Makespan divided by lower bound.
     pub makespan_by_bound: f64,
-    /// Pizzas packed in an hour.
     pub pizzas_per_hour: f64,
-    /// No schedule keeps up more.
+    /// Upper bound: no schedule can sustain more pizzas per hour.
     pub limit_per_hour: f64,
-    /// The stage that bounds it.
+    /// The stage that determines the upper bound.
     pub bottleneck: &'static str,
-    /// One more executor there gives so many per cent.
+    /// Gain from one more executor at that stage, in percent.
     pub one_more_gives_percent: f64,
-    /// From an order's arrival until it is ready: half of them are faster.
+    /// Median time from an order's arrival until it is ready.
     pub flow_p50_ms: Millis,
-    /// The same: 95 of 100 are faster.
+    /// 95th percentile of the time from an order's arrival until it is ready.
     pub flow_p95_ms: Millis,
-    /// Orders that were ready when promised.
+    /// Orders that were ready in time.
     pub promises_kept: usize,
-    /// Failures of devices.
     pub device_failures: u64,
-    /// Share of the time in which devices of each kind were at work or occupied, in per cent.
+    /// Share of the time in which devices of each kind were working or occupied, in percent.
     pub busy_percent: BTreeMap<&'static str, f64>,
-    /// Every order.
+    /// Result of every order.
     #[serde(skip)]
     pub order_results: Vec<OrderResult>,
     /// Every task.
@@ -102,7 +95,7 @@ pub struct Outcome {
     pub spans: Vec<Span>,
 }
 
-/// What is counted while a run goes on.
+/// Figures collected during a run.
 #[derive(Default)]
 pub(super) struct Tally {
     orders: BTreeMap<OrderId, OrderResult>,
@@ -187,10 +180,11 @@ impl Tally {
     }
 }
 
-/// Where orders come over time, it is looked at what is bounded from so many moments on.
+/// Maximum number of arrival times for which `bound_of` computes a bound, not counting the last arrival.
 const MOMENTS: usize = 64;
 
-/// No schedule is faster: what comes from some moment on takes at least so long from then on. All of it, where all comes at once.
+/// Returns a lower bound on the makespan, and the limit that determines it. All orders that arrive at time t or later need at least a
+/// certain time after t, which gives a bound for each t. The function uses several arrival times as t, and returns the highest bound.
 fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Millis, Bottleneck)> {
     let mut moments: Vec<Millis> = plan.arrivals.iter().map(|a| a.at).collect();
     moments.sort_unstable();
@@ -205,13 +199,13 @@ fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Mill
     moments.into_iter().step_by(step).chain([last]).filter_map(from).max_by_key(|(ms, _)| *ms)
 }
 
-/// The line as the limits count it.
+/// Returns the line in the form that `lower_bound` and `steady_rate` need.
 pub fn limits_of(plan: &Plan) -> Line {
     let line = plan.line;
     Line { before: line.before, slots: line.ovens * line.slots_per_oven, after: line.after }
 }
 
-/// The value that so many per cent of a sorted list do not exceed; 0 of none.
+/// Returns a percentile of a sorted list, or 0 for an empty list.
 pub fn quantile(sorted: &[Millis], percent: usize) -> Millis {
     match sorted.len() {
         0 => 0,
@@ -242,7 +236,7 @@ mod tests {
     use crate::kitchen::recipe::built_in_menu;
 
     #[test]
-    fn what_comes_late_is_bounded_from_when_it_comes() {
+    fn lower_bound_includes_arrival_time_of_last_order() {
         let mut plan = Plan::new("2/4/2".parse().unwrap(), built_in_menu());
         let order = |at| Arrival { at, items: vec!["funghi".parse().unwrap()], promise_ms: None, priority: 0 };
         plan.arrivals = vec![order(60_000), order(3_660_000)];
@@ -254,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quantile_is_one_of_the_values() {
+    fn quantile_returns_one_of_the_values() {
         let values: Vec<u64> = (1..=100).collect();
         assert_eq!((quantile(&values, 50), quantile(&values, 95), quantile(&values, 100)), (50, 95, 100));
         assert_eq!((quantile(&[7], 5), quantile(&[], 50)), (7, 0));

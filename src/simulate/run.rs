@@ -1,4 +1,5 @@
-//! The loop: the earliest event happens, the kitchen learns of it, and what it decides becomes further events.
+//! The event loop: it takes the earliest event, applies it to the kitchen, and schedules the events that follow from the kitchen's
+//! decisions.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -13,30 +14,30 @@ use super::plan::Plan;
 use super::result::{Outcome, Tally};
 use super::world::World;
 
-/// A device that is silent for so long is lost.
+/// Time after which a silent device is considered lost.
 const LOST_MS: Millis = 5_000;
-/// A run that goes on for so long after the last order came is given up.
-const PATIENCE_MS: Millis = 48 * 3_600_000;
+/// Maximum time that a run continues after the last order arrives.
+const RUN_LIMIT_MS: Millis = 48 * 3_600_000;
 
-/// Something that happens at its time.
+/// Scheduled event.
 enum Event {
-    /// An order comes.
+    /// An order arrives.
     Order(usize),
     /// An instruction reaches its device.
     Instruction(Box<Instruction>),
-    /// A task of a machine should be at its end.
+    /// A device finishes a task.
     TaskEnds(usize, AttemptId),
-    /// What a machine says reaches the kitchen.
+    /// A device's report reaches the kitchen.
     Report(usize, Box<Report>),
-    /// A machine dies, if it still lives that life.
+    /// A device fails; the second number is its boot ID.
     Fails(usize, u64),
-    /// Nothing was heard of it for long.
+    /// A device has been silent for `LOST_MS`.
     Silent(usize, u64),
-    /// It is repaired.
+    /// A device is repaired.
     Repaired(usize),
-    /// A person answers a question.
+    /// A person decides an incident.
     Answer(u64),
-    /// Some deadline of the kitchen may be due.
+    /// One of the kitchen's deadlines may be due.
     Deadline,
 }
 
@@ -56,18 +57,18 @@ struct Simulation<'a> {
     tally: Tally,
 }
 
-/// Cooks a plan through.
+/// Simulates a plan.
 pub fn run(plan: &Plan) -> Outcome {
     run_watched(plan, &mut |_, _| {})
 }
 
-/// Cooks a plan through, and tells from time to time how far it is: kitchen time, pizzas packed.
+/// Simulates a plan, and regularly calls `watch` with the simulated time and the number of packed pizzas.
 pub fn run_watched(plan: &Plan, watch: &mut dyn FnMut(Millis, u64)) -> Outcome {
     let mut sim = Simulation::new(plan);
     sim.open();
     let last = plan.arrivals.iter().map(|a| a.at).max().unwrap_or(0);
     let mut steps = 0u64;
-    while sim.is_busy() && sim.now < last + PATIENCE_MS && sim.step() {
+    while sim.is_busy() && sim.now < last + RUN_LIMIT_MS && sim.step() {
         steps += 1;
         if steps.is_multiple_of(4_096) {
             watch(sim.now, sim.kitchen.meta().packed);
@@ -96,7 +97,7 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    /// Takes charge, learns settings and menu, and meets the devices.
+    /// Takes charge, applies the settings and the menu, registers the devices, and schedules the orders.
     fn open(&mut self) {
         self.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         self.apply(Command::RaiseRules { to: Rules::NEWEST });
@@ -112,7 +113,7 @@ impl<'a> Simulation<'a> {
         }
         self.send_reports();
         for (n, arrival) in self.plan.arrivals.iter().enumerate() {
-            self.at(arrival.at, Event::Order(n));
+            self.schedule(arrival.at, Event::Order(n));
         }
     }
 
@@ -120,41 +121,41 @@ impl<'a> Simulation<'a> {
         self.orders_to_come > 0 || self.kitchen.orders().next().is_some()
     }
 
-    fn at(&mut self, at: Millis, event: Event) {
+    fn schedule(&mut self, at: Millis, event: Event) {
         self.sequence += 1;
         self.agenda.push(Reverse((at, self.sequence)));
         self.events.insert(self.sequence, event);
     }
 
-    /// The next event. False when nothing will ever happen again.
+    /// Processes the next event. Returns false if there is none.
     fn step(&mut self) -> bool {
         let Some(Reverse((at, number))) = self.agenda.pop() else { return false };
-        let event = self.events.remove(&number).expect("each number on the agenda has its event");
+        let event = self.events.remove(&number).expect("each number on the agenda has an event");
         self.now = self.now.max(at);
-        self.happens(event);
+        self.handle(event);
         for started in self.world.start_tasks(self.now) {
-            self.at(started.ends_at, Event::TaskEnds(started.machine, started.attempt));
+            self.schedule(started.ends_at, Event::TaskEnds(started.machine, started.attempt));
         }
         self.send_reports();
         true
     }
 
-    fn happens(&mut self, event: Event) {
+    fn handle(&mut self, event: Event) {
         match event {
-            Event::Order(n) => self.order(n),
-            Event::Instruction(instruction) => self.world.deliver(*instruction, true),
+            Event::Order(n) => self.place_order(n),
+            Event::Instruction(instruction) => self.world.deliver(*instruction),
             Event::TaskEnds(machine, attempt) => self.world.finish(machine, attempt, self.now),
             Event::Report(machine, report) => {
                 let device = self.world.machines[machine].id.clone();
                 self.apply(Command::RecordReport { device, report: *report });
             }
-            Event::Fails(machine, boot) => self.fails(machine, boot),
-            Event::Silent(machine, boot) => self.silent(machine, boot),
+            Event::Fails(machine, boot) => self.fail_device(machine, boot),
+            Event::Silent(machine, boot) => self.judge_silent_device(machine, boot),
             Event::Repaired(machine) => {
-                self.world.machines[machine].comes_back();
+                self.world.machines[machine].restart();
                 self.schedule_failure(machine);
             }
-            Event::Answer(incident) => self.answer(incident),
+            Event::Answer(incident) => self.answer_incident(incident),
             Event::Deadline => {
                 self.deadline_at = None;
                 self.apply(Command::DeadlinesDue);
@@ -177,36 +178,36 @@ impl<'a> Simulation<'a> {
         let applied = self.kitchen.apply(self.index, &entry, &self.archive);
         #[cfg(test)]
         if self.index.is_multiple_of(100) {
-            crate::kitchen::invariants::check(&self.kitchen).expect("every invariant holds after every entry");
+            crate::kitchen::invariants::check(&self.kitchen).expect("all invariants hold after every entry");
         }
-        self.follow(applied)
+        self.schedule_effects(applied)
     }
 
-    /// What an entry leads to: instructions on their way, questions to persons, the next deadline.
-    fn follow(&mut self, applied: Applied) -> Reply {
+    /// Schedules the effects of an entry: instructions for devices, people's answers to questions, and the next deadline.
+    fn schedule_effects(&mut self, applied: Applied) -> Reply {
         rows::write(&mut self.archive, &applied.archive);
         self.tally.count(&applied.events, self.now);
         let first = InstructionId { index: self.index, n: 0 };
         let new: Vec<Instruction> = self.kitchen.outbox().rev().take_while(|i| i.id >= first).cloned().collect();
         for instruction in new.into_iter().rev() {
             let at = self.now + self.plan.link_ms;
-            self.at(at, Event::Instruction(Box::new(instruction)));
+            self.schedule(at, Event::Instruction(Box::new(instruction)));
         }
-        self.ask_persons();
+        self.ask_people();
         let next = self.kitchen.next_deadline();
         if let Some(at) = next.filter(|at| self.deadline_at.is_none_or(|before| *at < before)) {
             self.deadline_at = Some(at);
-            self.at(at.max(self.now), Event::Deadline);
+            self.schedule(at.max(self.now), Event::Deadline);
         }
         applied.reply
     }
 
-    fn ask_persons(&mut self) {
+    fn ask_people(&mut self) {
         let asked = self.asked;
         let new: Vec<u64> = self.kitchen.incidents().rev().map(|i| i.id).take_while(|id| *id > asked).collect();
         for id in new {
             self.asked = self.asked.max(id);
-            self.at(self.now + self.plan.person_ms, Event::Answer(id));
+            self.schedule(self.now + self.plan.person_ms, Event::Answer(id));
         }
     }
 
@@ -216,15 +217,15 @@ impl<'a> Simulation<'a> {
             let machine = &mut self.world.machines[number];
             if machine.is_changed && machine.is_up {
                 let report = Box::new(machine.report(fence));
-                self.at(self.now + self.plan.link_ms, Event::Report(number, report));
+                self.schedule(self.now + self.plan.link_ms, Event::Report(number, report));
             }
         }
     }
 
-    fn order(&mut self, n: usize) {
+    fn place_order(&mut self, n: usize) {
         self.orders_to_come -= 1;
         let arrival = &self.plan.arrivals[n];
-        let id = format!("order-{n}").parse().expect("an id");
+        let id = format!("order-{n}").parse().expect("an order number is part of a valid ID");
         let new =
             NewOrder { id, items: arrival.items.clone(), priority: arrival.priority, promise_ms: arrival.promise_ms };
         let order = new.id.clone();
@@ -243,19 +244,19 @@ impl<'a> Simulation<'a> {
         if mtbf > 0 {
             let boot = machine.boot;
             let at = self.now + self.world.chance.span(mtbf);
-            self.at(at, Event::Fails(number, boot));
+            self.schedule(at, Event::Fails(number, boot));
         }
     }
 
-    fn fails(&mut self, number: usize, boot: u64) {
+    fn fail_device(&mut self, number: usize, boot: u64) {
         self.tally.device_failures += 1;
         self.world.fail(number, self.now);
-        self.at(self.now + LOST_MS, Event::Silent(number, boot));
+        self.schedule(self.now + LOST_MS, Event::Silent(number, boot));
         let repaired_at = self.now + self.world.chance.span(self.plan.failures.mttr_ms.max(1));
-        self.at(repaired_at, Event::Repaired(number));
+        self.schedule(repaired_at, Event::Repaired(number));
     }
 
-    fn silent(&mut self, number: usize, boot: u64) {
+    fn judge_silent_device(&mut self, number: usize, boot: u64) {
         let machine = &self.world.machines[number];
         if machine.is_up || machine.boot != boot {
             return;
@@ -266,7 +267,7 @@ impl<'a> Simulation<'a> {
         self.apply(Command::JudgeDevice { device, life: Life::Lost, named });
     }
 
-    fn answer(&mut self, id: u64) {
+    fn answer_incident(&mut self, id: u64) {
         let Some(incident) = self.kitchen.incidents().find(|i| i.id == id && i.answer.is_none()) else { return };
         let decision = match &incident.question {
             Question::WhereIsPizza { .. } => Decision::PizzaGone,

@@ -1,4 +1,4 @@
-//! A kitchen that is planned and cooked through: nothing burns, and it is near the limit.
+//! Simulates whole kitchens, with and without failures.
 
 use crate::kitchen::recipe::{NMinusOne, built_in_menu};
 use crate::kitchen::report::Job;
@@ -7,7 +7,7 @@ use super::plan::{Failures, Plan};
 use super::{arrivals, run};
 
 fn plan(line: &str, pizzas: usize) -> Plan {
-    let mut plan = Plan::new(line.parse().expect("a line"), arrivals::reference_menu(pizzas, 7));
+    let mut plan = Plan::new(line.parse().expect("the text describes a line"), arrivals::reference_menu(pizzas, 7));
     plan.arrivals = arrivals::at_once(&plan.menu, pizzas, Some(24 * 3_600_000));
     plan.settings.admit_late_ms = 24 * 3_600_000;
     plan.settings.n_minus_one = NMinusOne::Off;
@@ -15,7 +15,7 @@ fn plan(line: &str, pizzas: usize) -> Plan {
 }
 
 #[test]
-fn without_failures_nothing_burns_and_ovens_are_hardly_ever_idle() {
+fn ovens_are_busy_most_of_the_time_if_nothing_fails() {
     let outcome = run(&plan("2/4/2", 80));
     assert_eq!((outcome.packed, outcome.remade), (80, 0), "{:?}", outcome.remade_by);
     assert!(outcome.makespan_by_bound < 1.06, "{}", outcome.makespan_by_bound);
@@ -23,11 +23,11 @@ fn without_failures_nothing_burns_and_ovens_are_hardly_ever_idle() {
 }
 
 #[test]
-fn the_same_plan_and_seed_give_the_same_result() {
+fn same_plan_and_seed_give_same_result() {
     let mut plan = plan("3/4/2", 30);
     plan.noise_permille = 100;
     plan.failures = Failures { robots_mtbf_ms: 900_000, ovens_mtbf_ms: 3_600_000, mttr_ms: 120_000, bad_permille: 20 };
-    let text = |plan: &Plan| serde_json::to_string(&run(plan)).expect("it is data");
+    let text = |plan: &Plan| serde_json::to_string(&run(plan)).expect("an outcome can be written as JSON");
     let first = text(&plan);
     assert_eq!(first, text(&plan));
     plan.seed += 1;
@@ -35,7 +35,7 @@ fn the_same_plan_and_seed_give_the_same_result() {
 }
 
 #[test]
-fn every_order_is_made_although_robots_and_ovens_fail_and_cameras_find_fault() {
+fn all_pizzas_are_made_despite_failures() {
     let mut plan = plan("3/4/2/2", 60);
     plan.menu = built_in_menu();
     plan.arrivals = arrivals::at_once(&plan.menu, 60, None);
@@ -50,7 +50,7 @@ fn every_order_is_made_although_robots_and_ovens_fail_and_cameras_find_fault() {
 }
 
 #[test]
-fn a_refused_order_is_counted_with_its_reason() {
+fn refused_orders_are_counted_and_first_reason_is_recorded() {
     let mut plan = plan("1/1/1", 40);
     plan.settings.admit_late_ms = 1;
     plan.arrivals.iter_mut().for_each(|a| a.promise_ms = Some(3_600_000));
@@ -60,14 +60,15 @@ fn a_refused_order_is_counted_with_its_reason() {
 }
 
 #[test]
-fn a_shelf_saves_pizzas_when_robots_after_the_ovens_fail() {
+fn fewer_pizzas_burn_with_shelf_if_robots_fail() {
     let burnt = |slots: Option<u8>| {
         let mut sum = (0, 0);
         for seed in 0..3 {
             let mut plan = plan("6/10/3", 70);
             plan.seed = seed;
             plan.settings.n_minus_one = NMinusOne::Strict;
-            plan.settings.shelves = slots.map(|n| ("shelf".parse().expect("an id"), n)).into_iter().collect();
+            plan.settings.shelves =
+                slots.map(|n| ("shelf".parse().expect("shelf is a valid ID"), n)).into_iter().collect();
             plan.failures = Failures { robots_mtbf_ms: 1_200_000, mttr_ms: 300_000, ..Failures::default() };
             let outcome = run(&plan);
             assert_eq!(outcome.packed, 70, "{outcome:?}");
@@ -77,6 +78,6 @@ fn a_shelf_saves_pizzas_when_robots_after_the_ovens_fail() {
         sum
     };
     let ((without, _), (with, fetched)) = (burnt(None), burnt(Some(4)));
-    assert!(fetched > 3, "{fetched} were put down and fetched");
+    assert!(fetched > 3, "{fetched} pizzas were shelved and fetched");
     assert!(2 * with <= without + 1, "{with} burnt with a shelf, {without} without");
 }

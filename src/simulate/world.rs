@@ -1,4 +1,4 @@
-//! The devices of a run, and what moves between them: what one robot puts down, an oven has.
+//! The devices in a run, and the pizzas that move between them.
 
 use std::collections::BTreeMap;
 
@@ -9,20 +9,20 @@ use super::machine::Machine;
 use super::plan::Plan;
 use super::result::Span;
 
-/// All devices, by number.
+/// All devices and shelves in a run.
 pub struct World {
     pub machines: Vec<Machine>,
     by_id: BTreeMap<DeviceId, usize>,
-    /// What lies on shelves.
+    /// Contents of the shelves.
     shelves: BTreeMap<Place, Content>,
     pub chance: Chance,
     noise_permille: u64,
     bad_permille: u64,
-    /// What each device did, when.
+    /// Finished and interrupted tasks of all devices.
     pub spans: Vec<Span>,
 }
 
-/// A task that started: which machine, which attempt, until when.
+/// A task that has started: its device, attempt and end.
 pub struct Started {
     pub machine: usize,
     pub attempt: AttemptId,
@@ -30,7 +30,7 @@ pub struct Started {
 }
 
 impl World {
-    /// The devices of a plan.
+    /// Creates the devices in a plan.
     pub fn new(plan: &Plan) -> Self {
         let mut machines = Vec::new();
         for (name, kind, count, lanes) in plan.line.devices() {
@@ -42,16 +42,16 @@ impl World {
         Self { machines, by_id, shelves: BTreeMap::new(), chance, noise_permille, bad_permille, spans: Vec::new() }
     }
 
-    /// The number of this device.
+    /// Returns the index of a device in `machines`.
     pub fn number(&self, id: &DeviceId) -> usize {
         self.by_id[id]
     }
 
-    /// An instruction reaches its device. One for a former life is thrown away.
-    pub fn deliver(&mut self, instruction: Instruction, epoch_is_known: bool) {
+    /// Delivers an instruction to its device. Drops instructions for an earlier boot ID.
+    pub fn deliver(&mut self, instruction: Instruction) {
         let number = self.number(&instruction.device);
         let machine = &mut self.machines[number];
-        if !machine.is_up || machine.boot != instruction.boot || !epoch_is_known {
+        if !machine.is_up || machine.boot != instruction.boot {
             return;
         }
         match instruction.op {
@@ -62,12 +62,12 @@ impl World {
                 machine.is_changed = true;
             }
             Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) => {
-                machine.answer(instruction.id, crate::kitchen::CommandResult::Done);
+                machine.record_result(instruction.id, crate::kitchen::CommandResult::Done);
             }
         }
     }
 
-    /// Starts what may start on every device.
+    /// Starts all tasks that can start.
     pub fn start_tasks(&mut self, now: Millis) -> Vec<Started> {
         let mut started = Vec::new();
         for number in 0..self.machines.len() {
@@ -87,10 +87,10 @@ impl World {
             self.chance.about(task.params.ms, self.noise_permille)
         };
         let machine = &mut self.machines[number];
-        let doing = machine.tasks.get_mut(&attempt).expect("it was listed a line ago");
-        doing.state = TaskState::Running;
-        (doing.started_at, doing.takes_ms) = (now, takes_ms);
-        let (action, lane) = (doing.task.action, doing.task.lane);
+        let work = machine.tasks.get_mut(&attempt).expect("this task was listed as able to start");
+        work.state = TaskState::Running;
+        (work.started_at, work.takes_ms) = (now, takes_ms);
+        let (action, lane) = (work.task.action, work.task.lane);
         if action == Action::Prep {
             machine.holds.insert(lane, Content::Pizza(attempt.task.pizza));
         }
@@ -98,29 +98,29 @@ impl World {
         Started { machine: number, attempt, ends_at: now + takes_ms }
     }
 
-    /// A task may be at its end: what it moved is where it should be.
+    /// Finishes a task if its time has passed, and moves the pizza.
     pub fn finish(&mut self, number: usize, attempt: AttemptId, now: Millis) {
-        let Some(doing) = self.machines[number].tasks.get(&attempt) else { return };
-        if doing.state != TaskState::Running || doing.started_at + doing.takes_ms > now {
+        let Some(work) = self.machines[number].tasks.get(&attempt) else { return };
+        if work.state != TaskState::Running || work.started_at + work.takes_ms > now {
             return;
         }
-        let params = &doing.task.params;
-        let (action, lane, slot) = (doing.task.action, doing.task.lane, params.oven.clone().or(params.shelf.clone()));
+        let params = &work.task.params;
+        let (action, lane, slot) = (work.task.action, work.task.lane, params.oven.clone().or(params.shelf.clone()));
         self.record(number, attempt, now, "");
         let code = match action {
             Action::Inspect if self.chance.happens(self.bad_permille) => "FAIL",
             Action::Inspect => "PASS",
             _ => "",
         };
-        self.moved(number, attempt.task.pizza, action, lane, slot.as_ref());
+        self.move_pizza(number, attempt.task.pizza, action, lane, slot.as_ref());
         let machine = &mut self.machines[number];
-        let doing = machine.tasks.get_mut(&attempt).expect("it was there a few lines ago");
-        doing.state = TaskState::Finished;
-        doing.code = code.to_owned();
+        let work = machine.tasks.get_mut(&attempt).expect("this task was found above");
+        work.state = TaskState::Finished;
+        work.code = code.to_owned();
         machine.is_changed = true;
     }
 
-    fn moved(&mut self, number: usize, pizza: PizzaId, action: Action, lane: u8, slot: Option<&Place>) {
+    fn move_pizza(&mut self, number: usize, pizza: PizzaId, action: Action, lane: u8, slot: Option<&Place>) {
         match (action, slot) {
             (Action::Load | Action::Shelve, Some(slot)) => {
                 self.machines[number].holds.remove(&lane);
@@ -138,7 +138,7 @@ impl World {
         }
     }
 
-    /// Something lies there now, or nothing.
+    /// Sets or clears the content of a place.
     pub fn put(&mut self, place: &Place, content: Option<Content>) {
         let Some(number) = self.by_id.get(&place.device).copied() else {
             match content {
@@ -155,7 +155,7 @@ impl World {
         machine.is_changed = true;
     }
 
-    /// A device dies. What it was moving is where it was, or in its gripper, by how far it was.
+    /// Makes a device fail. If it was unloading an oven, the pizza counts as taken out if at least half of the unloading time has passed.
     pub fn fail(&mut self, number: usize, now: Millis) {
         let running: Vec<AttemptId> = self.machines[number]
             .tasks
@@ -165,10 +165,10 @@ impl World {
             .collect();
         for attempt in running {
             self.record(number, attempt, now, "failed");
-            let doing = &self.machines[number].tasks[&attempt];
-            let half_done = now >= doing.started_at + doing.takes_ms / 2;
-            let slot = doing.task.params.oven.clone().filter(|_| half_done);
-            if let (Action::Unload, Some(slot)) = (doing.task.action, slot) {
+            let work = &self.machines[number].tasks[&attempt];
+            let half_done = now >= work.started_at + work.takes_ms / 2;
+            let slot = work.task.params.oven.clone().filter(|_| half_done);
+            if let (Action::Unload, Some(slot)) = (work.task.action, slot) {
                 self.put(&slot, None);
             }
         }
@@ -177,13 +177,13 @@ impl World {
 
     fn record(&mut self, number: usize, attempt: AttemptId, now: Millis, how: &'static str) {
         let machine = &self.machines[number];
-        let doing = &machine.tasks[&attempt];
+        let work = &machine.tasks[&attempt];
         self.spans.push(Span {
             device: machine.id.to_string(),
-            lane: doing.task.lane,
+            lane: work.task.lane,
             job: attempt.task.job,
             pizza: attempt.task.pizza,
-            from: doing.started_at,
+            from: work.started_at,
             until: now,
             how,
         });

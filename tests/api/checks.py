@@ -1,7 +1,7 @@
-"""What schemathesis does not know of this API: which refusals are business, and which would be a fault.
+"""Additional checks for Schemathesis, which distinguish business refusals from faults. run.py loads this file.
 
-Loaded by kitchen.toml and backend.toml. A 503 is a way to say no in this API, with a type that says which; so every 5xx must be of a type
-that a healthy system may answer, and whoever keeps to the description is never told that the form of the request is wrong.
+The APIs also use status 503 for business refusals, and the problem type gives the reason. So every 5xx response must have a problem type that
+can occur in a healthy system. A request that matches the API's description must never be refused because of its format.
 """
 
 import json
@@ -10,45 +10,46 @@ import schemathesis
 
 PREFIX = "urn:brigade:problem:"
 
-# Of a system in which all processes run: the kitchen has closed, can't cook, waits for a replica that is not there, or is full.
+# Refusals that can occur while all processes are running: the kitchen is draining or can't make pizzas, a new replica is still catching up, the
+# backend has no suitable kitchen, or there are too many event streams.
 BUSINESS = {"kitchen-draining", "kitchen-out-of-order", "catching-up", "no-kitchen", "too-many-streams"}
 
-# Between two leaders, which a busy machine has more often than its kitchen needs: now and then, and never for long.
-UNREST = {"no-leader", "no-quorum", "outcome-unknown", "time-limit"}
-SEEN = {"answers": 0, "unrest": 0}
+# Refusals that can occur while there is no leader. On a busy machine, this sometimes happens for a short time.
+TEMPORARY = {"no-leader", "no-quorum", "outcome-unknown", "time-limit"}
+SEEN = {"responses": 0, "temporary": 0}
 
-# Somebody says that a request, which keeps to the description, is not understood. Ids that are not known and states that do not allow it are fine.
+# Refusals because of the request's format. There are other types for unknown IDs, and for requests that the current state does not permit.
 FORM = {"malformed-json", "bad-id", "bad-query", "unsupported-media-type", "unknown-field", "too-large", "missing-idempotency-key"}
 
-# Rules that a schema does not tell: `invalid` is fine here.
+# Operations that may return `invalid` for a request that matches the schema, and the rule that the schema can't express.
 RULES = {
-    "decide_incident": "on_device, and only on_device, needs a place",
-    "place_order": "the settings say how many pizzas an order may have",
-    "place_order_by_key": "the settings say how many pizzas an order may have",
-    "register_kitchen": "mode poll needs urls",
-    "exchange": "outcomes are numbered from `first` on, without gap",
-    "heed_backend": "as_of is not from the future, and v is 1",
-    "put_settings": "a zone or a shelf has a name",
-    "hold_kitchen": "a zone's name is limited in bytes, not in characters",
-    "resume_kitchen": "a zone's name is limited in bytes, not in characters",
-    "put_recipe": "title and program are limited in bytes, not in characters",
+    "decide_incident": "a place is required for on_device, and not permitted otherwise",
+    "place_order": "the settings limit the number of pizzas in an order",
+    "place_order_by_key": "the settings limit the number of pizzas in an order",
+    "register_kitchen": "urls are required in poll mode",
+    "exchange": "the numbers of the outcomes start at `first` and have no gaps",
+    "heed_backend": "as_of must not be in the future, and v must be 1",
+    "put_settings": "the names of zones and shelves must not be empty",
+    "hold_kitchen": "the length of a zone's name is limited in bytes, not in characters",
+    "resume_kitchen": "the length of a zone's name is limited in bytes, not in characters",
+    "put_recipe": "the lengths of title and program are limited in bytes, not in characters",
 }
 
 
-# JSON Schema calls 1.0 a whole number; this API does not, and says so.
+# In JSON Schema, 1.0 is an integer. The APIs do not accept it, and return this message.
 FRACTION = "invalid type: floating point"
 
 
-# Longer ones take what would be many cases' time, and more than an answer may.
+# Longer polls would take too much of the test's time, and exceed the response timeout.
 LONGEST_POLL_S = 3
 
-# What is on both menus: an order of what is on none ends at the door.
+# Operations that require recipes from the menu. Otherwise, they are refused before anything else is tested.
 ORDERING = {"place_order", "place_order_by_key", "quote_order"}
 
 
 @schemathesis.hook
 def before_call(ctx, case, kwargs):
-    """Orders that keep to the description are of something that there is, for three in four. A poll waits for no more than a moment."""
+    """Replaces the recipes in most valid orders with an existing one, and limits the duration of polls."""
     if str((case.query or {}).get("wait", "")).isdigit():
         case.query["wait"] = min(int(case.query["wait"]), LONGEST_POLL_S)
     valid = case.meta is not None and case.meta.generation.mode.is_positive
@@ -67,25 +68,25 @@ def type_of(response):
 
 
 @schemathesis.check
-def only_business_is_refused_with_a_server_error(ctx, response, case):
-    """Nothing fails: what is refused with 5xx is refused for a reason that a healthy system has."""
-    SEEN["answers"] += 1
+def server_errors_are_business_refusals(ctx, response, case):
+    """Checks that every 5xx response has a reason that can occur in a healthy system."""
+    SEEN["responses"] += 1
     if response.status_code < 500:
         return
     word = type_of(response)
-    SEEN["unrest"] += word in UNREST
-    assert word in BUSINESS | UNREST, f"{response.status_code}: {response.content[:300]}"
-    assert SEEN["unrest"] <= 20 + SEEN["answers"] / 50, f"{word}, and too often: {SEEN}"
+    SEEN["temporary"] += word in TEMPORARY
+    assert word in BUSINESS | TEMPORARY, f"{response.status_code}: {response.content[:300]}"
+    assert SEEN["temporary"] <= 20 + SEEN["responses"] / 50, f"there was no leader for too many requests ({word}): {SEEN}"
 
 
 @schemathesis.check
-def what_keeps_to_the_description_is_understood(ctx, response, case):
-    """A request that is valid by the description is never refused for its form."""
+def valid_requests_are_not_refused_for_format(ctx, response, case):
+    """Checks that a request that matches the description is never refused because of its format."""
     if case.meta is None or not case.meta.generation.mode.is_positive or response.status_code < 400:
         return
     name = name_of(case)
     word = type_of(response)
-    if name == "follow_events" and b"limit is for polls" in response.content:
+    if name == "follow_events" and b"limit is only allowed for polls" in response.content:
         return
     assert word not in FORM, f"{word}: {response.content[:300]}"
     is_rule = name in RULES or FRACTION in response.content.decode()

@@ -1,7 +1,8 @@
-"""Schemathesis against real processes: run.py PROGRAM SCHEMATHESIS [SECONDS] [SEED].
+"""Runs Schemathesis against real processes: run.py PROGRAM SCHEMATHESIS [SECONDS] [SEED].
 
-The kitchen's API is asked at a follower of a demo kitchen, so that writes are forwarded; the routes that change who is a member, and who may
-ask, are asked at a replica of their own. Then the main backend's. All of them ask for tokens, as a site's do. Each run ends with the number of the seed, which draws the same cases again.
+The kitchen's API is tested on a follower of a demo kitchen, so that writes are forwarded. The routes for members and tokens are tested on a
+separate replica, and the main backend's API is tested last. All APIs require tokens, as at a real site. Each run prints its seed, which can be
+used to repeat the same requests.
 """
 
 import contextlib
@@ -22,7 +23,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "page"))
 from kitchen import Kitchen, request  # noqa: E402
 
 MEMBERS = ["join_cluster", "leave_cluster", "list_tokens", "add_token", "revoke_token"]
-# Many requests come without a token, on purpose, and all of them from here.
+# Raise the rate limits, because all requests come from the same address, and many of them deliberately have no token.
 PATIENT = {"BRIGADE_ACCESS__FAILURES_PER_MIN": "1000000", "BRIGADE_ACCESS__REQUESTS_PER_S": "1000000"}
 TOKEN = "operator-of-a-test-of-32-characters"
 
@@ -30,14 +31,14 @@ TOKEN = "operator-of-a-test-of-32-characters"
 def run(schemathesis, url, token, seconds, seed, *options):
     command = [schemathesis, "--config-file", f"{HERE}/schemathesis.toml", "run", f"{url}/openapi.json", "--seed", str(seed)]
     command += ["--max-time", str(seconds), "--checks", "all", "--no-color", *options]
-    # A place of its own for what it writes down.
+    # Use a temporary working directory, because Schemathesis writes files to it.
     with tempfile.TemporaryDirectory() as folder:
         environment = {**os.environ, "SCHEMATHESIS_HOOKS": "checks", "PYTHONPATH": HERE, "BRIGADE_TEST_TOKEN": token}
         return subprocess.run(command, cwd=folder, env=environment, check=False).returncode == 0
 
 
-class Undone:
-    """A person who takes back what would keep the kitchen from being asked further: drain, hold, and settings. And guests, so that something happens."""
+class Undo:
+    """Continuously undoes changes that would block further requests (drain, hold and settings), and places orders to create events."""
 
     def __init__(self, api, token):
         self.api, self.token, self.stop = api, token, threading.Event()
@@ -56,7 +57,7 @@ class Undone:
 
     def work(self):
         while not self.stop.wait(0.5):
-            # Refused, or between two leaders: the next time will do.
+            # If a request fails, for example because there is no leader, retry in the next round.
             with contextlib.suppress(OSError, urllib.error.HTTPError):
                 kitchen = self.ask("/v1/kitchen?consistency=stale")
                 if kitchen["draining"]:
@@ -77,23 +78,23 @@ def kitchen(program, schemathesis, seconds, seed):
     with Kitchen(program, orders=5, speed=100) as demo:
         api = follower(demo)
         options = [option for name in MEMBERS for option in ("--exclude-operation-id", name)]
-        # What is taken back or retired stays on record.
+        # Cancelled orders and retired devices can still be read.
         options += ["--exclude-checks", "use_after_free"]
-        with Undone(api, demo.token):
+        with Undo(api, demo.token):
             fine = run(schemathesis, api, demo.token, seconds, seed, *options)
-        # Whatever was asked of it, the kitchen still takes an order.
+        # After all these requests, the kitchen must still accept an order.
         demo.put("/v1/orders/after-all", {"items": ["margherita"]})
         return fine
 
 
 @contextlib.contextmanager
 def process(command, environment=None):
-    """A process that is asked to end with the block; what it says is kept where it can be read when something is wrong."""
+    """Runs a process for the duration of a `with` block. Prints the end of its output if the block fails."""
     with tempfile.TemporaryFile() as log:
         running = subprocess.Popen(command, stdout=log, stderr=log, env={**os.environ, **(environment or {})})
         try:
             yield running
-            assert running.poll() is None, f"{command[1]} ended with {running.poll()}"
+            assert running.poll() is None, f"{command[1]} exited with {running.poll()}"
         except BaseException:
             log.seek(0)
             sys.stderr.buffer.write(log.read()[-4000:])
@@ -118,11 +119,11 @@ def wait_for(what, condition):
             if condition():
                 return
         time.sleep(0.05)
-    raise TimeoutError(f"waited in vain for: {what}")
+    raise TimeoutError(f"timed out after 60 s waiting for {what}")
 
 
 def members(program, schemathesis, seconds, seed):
-    """Joining and leaving, and tokens, at a replica that has nobody to lose, and an admin whose token nobody takes away."""
+    """Tests the routes for members and tokens on a single replica. Its admin token comes from the configuration, so no request can revoke it."""
     peer, api, broker = free_port(), free_port(), free_port()
     with tempfile.TemporaryDirectory() as folder:
         config = f"""
@@ -155,7 +156,7 @@ def backend(program, schemathesis, seconds, seed):
 
 
 def register(url):
-    """A kitchen that has told once how it is: orders have somewhere to go, and nobody to cook them."""
+    """Registers a kitchen, and sends one report for it, so that the backend can assign orders to it. The orders are never made."""
     import urllib.request
 
     def ask(method, path, token, body):
@@ -179,7 +180,7 @@ def main():
         if not work(program, schemathesis, int(seconds * share), seed):
             failed.append(name)
     if failed:
-        print(f"Failed: {', '.join(failed)}. Again: make api-test SEED={seed} SECONDS={seconds}")
+        print(f"Failed: {', '.join(failed)}. To repeat the same requests: make api-test SEED={seed} SECONDS={seconds}")
     sys.exit(bool(failed))
 
 

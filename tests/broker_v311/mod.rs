@@ -1,10 +1,10 @@
-//! The smallest MQTT 3.1.1 client: bytes on a socket, written from the standard, so that a second make of client takes part.
+//! A minimal MQTT 3.1.1 client on a plain socket, based only on the standard. It shares no code with Brigade's own client.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-/// A 3.1.1 connection with a clean session.
+/// An MQTT 3.1.1 connection with a clean session.
 pub struct V311 {
     stream: TcpStream,
 }
@@ -15,7 +15,7 @@ fn text(bytes: &[u8]) -> Vec<u8> {
 }
 
 impl V311 {
-    /// Connects with a 30 s keep-alive and perhaps a will (topic, payload) of QoS 1.
+    /// Connects with a keep-alive of 30 s, and optionally with a will message (topic and payload, QoS 1).
     pub fn connect(address: SocketAddr, id: &str, will: Option<(&str, &[u8])>) -> Self {
         let stream = TcpStream::connect(address).unwrap();
         stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
@@ -43,10 +43,10 @@ impl V311 {
         assert_eq!(self.packet(), (0x40, vec![0, 7]), "PUBACK");
     }
 
-    /// The next message: topic and payload.
+    /// Waits for the next message, acknowledges it, and returns its topic and payload.
     pub fn message(&mut self) -> (String, Vec<u8>) {
         let (kind, body) = self.packet();
-        assert_eq!(kind & 0xf6, 0x32, "a PUBLISH of QoS 1");
+        assert_eq!(kind & 0xf6, 0x32, "a PUBLISH with QoS 1");
         let length = usize::from(u16::from_be_bytes([body[0], body[1]]));
         let topic = String::from_utf8(body[2..2 + length].to_vec()).unwrap();
         self.send(0x40, &body[2 + length..4 + length]);
@@ -55,7 +55,7 @@ impl V311 {
 
     fn send(&mut self, kind: u8, body: &[u8]) {
         let length = u8::try_from(body.len()).unwrap();
-        assert!(length < 128, "one byte of length is enough for tests");
+        assert!(length < 128, "packets of 128 bytes or more are not supported");
         self.stream.write_all(&[&[kind, length][..], body].concat()).unwrap();
     }
 

@@ -1,21 +1,21 @@
-//! A main backend that fails in every way.
+//! Tests a kitchen with a main backend that fails in various ways.
 
 use brigade_check_history::Need;
 
-use crate::harness::{Dinner, Plan};
+use crate::harness::{Plan, TestKitchen};
 
-/// Rows 23 and 24, and invariant 7.
+/// Rows 23 and 24 of the failure catalogue, and invariant 7.
 #[test]
-fn a_backend_that_refuses_hangs_and_loses_its_answers_misses_no_outcome_though_leaders_die() {
-    let mut dinner = Dinner::open(&Plan { has_backend: true, ..Plan::default() });
-    (0..3).for_each(|_| dinner.give(2));
-    dinner.order(1);
-    dinner.wait_until_one_bakes();
-    let leader = dinner.leader();
-    dinner.kill(&[leader]);
-    (0..3).for_each(|_| dinner.give(1));
-    dinner.wait_until("another one is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
-    dinner.start(&[leader]);
-    dinner.wait_until_the_backend_knows_all_ends();
-    dinner.ends_well(&[Need::Failover, Need::BackendFails]);
+fn faulty_backend_receives_every_outcome_if_leader_is_killed() {
+    let mut kitchen = TestKitchen::open(&Plan { has_backend: true, ..Plan::default() });
+    (0..3).for_each(|_| kitchen.assign_order(2));
+    kitchen.order(1);
+    kitchen.wait_until_baking();
+    let leader = kitchen.leader();
+    kitchen.kill(&[leader]);
+    (0..3).for_each(|_| kitchen.assign_order(1));
+    kitchen.wait_until("another node is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
+    kitchen.start(&[leader]);
+    kitchen.wait_until_backend_has_outcomes();
+    kitchen.finish_and_verify(&[Need::Failover, Need::BackendFails]);
 }

@@ -1,28 +1,28 @@
-//! Brokers that die and forget.
+//! Tests kitchens whose broker is killed or loses its data.
 
 use brigade_check_history::Need;
 
-use crate::harness::{Brokers, Dinner, Plan};
+use crate::harness::{Brokers, Plan, TestKitchen};
 
-/// Row 21.
+/// Row 21 of the failure catalogue.
 #[test]
-fn a_mosquitto_killed_in_use_and_started_again_loses_nothing() {
-    let mut dinner = Dinner::begin(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
-    dinner.kill_broker(1);
-    dinner.start_broker(1);
-    dinner.ends_well(&[Need::BrokerKill]);
+fn no_orders_are_lost_if_mosquitto_is_killed() {
+    let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
+    kitchen.kill_broker(1);
+    kitchen.start_broker(1);
+    kitchen.finish_and_verify(&[Need::BrokerKill]);
 }
 
-/// Row 22.
+/// Row 22 of the failure catalogue.
 #[test]
-fn a_mosquitto_that_forgot_everything_changes_no_outcome() {
-    let mut dinner = Dinner::begin(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
-    dinner.kill_broker(1);
-    dinner.wipe_broker(1);
-    dinner.start_broker(1);
-    dinner.ends_well(&[Need::BrokerKill, Need::BrokerWipe]);
+fn no_orders_are_lost_if_mosquitto_loses_its_data() {
+    let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
+    kitchen.kill_broker(1);
+    kitchen.wipe_broker(1);
+    kitchen.start_broker(1);
+    kitchen.finish_and_verify(&[Need::BrokerKill, Need::BrokerWipe]);
 }

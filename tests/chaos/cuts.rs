@@ -1,81 +1,85 @@
-//! Links that pass nothing.
+//! Tests kitchens whose network links are cut.
 
 use brigade_check_history::{Answer, Ask, Need};
 
-use crate::harness::{Brokers, Dinner, Party, Plan, Wiring};
+use crate::harness::{Brokers, Party, Plan, TestKitchen, Wiring};
 
 fn plan() -> Plan {
     Plan { brokers: Brokers::Mosquitto(1), wiring: Wiring::Cuttable, ..Plan::default() }
 }
 
-/// The links of a node with the other two.
+/// Returns the links between a node and the other two nodes.
 fn peers_of(node: u64) -> Vec<(Party, Party)> {
     let others = [1, 2, 3].into_iter().filter(|n| *n != node);
     others.map(|other| (Party::Node(node), Party::Node(other))).collect()
 }
 
-/// Row 27.
+/// Row 27 of the failure catalogue.
 #[test]
-fn a_leader_alone_on_the_broker_is_replaced_and_obeyed_no_more() {
-    let mut dinner = Dinner::begin(&plan(), 2);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
-    let leader = dinner.leader();
-    dinner.part(&peers_of(leader));
+fn leader_cut_off_from_peers_is_replaced_and_ignored() {
+    let mut kitchen = TestKitchen::with_orders(&plan(), 2);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
+    let leader = kitchen.leader();
+    kitchen.disconnect(&peers_of(leader));
     let place = Ask::Place { order: "minority".to_owned(), items: vec!["quick".to_owned()] };
-    let answer = dinner.call(leader, place);
+    let answer = kitchen.call(leader, place);
     assert!(
         matches!(answer, Answer::NotApplied { .. } | Answer::Unknown { .. }),
-        "a minority took an order: {answer:?}"
+        "a node without a majority accepted an order: {answer:?}"
     );
-    dinner.wait_until("the majority has another one", |d| d.in_charge().is_some_and(|n| n != leader));
-    dinner.order(1);
+    kitchen.wait_until("another node is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
+    kitchen.order(1);
     let show = Ask::Show { order: "dinner-2".to_owned(), stale: false };
-    let answer = dinner.call(leader, show);
-    assert!(matches!(answer, Answer::NotApplied { .. }), "a minority reads what may be old: {answer:?}");
-    dinner.deliver_late_when_there_are();
-    dinner.heal();
-    dinner.ends_well(&[Need::Cut, Need::Failover, Need::StaleCommand]);
+    let answer = kitchen.call(leader, show);
+    assert!(
+        matches!(answer, Answer::NotApplied { .. }),
+        "a node without a majority served a linearizable read: {answer:?}"
+    );
+    kitchen.replay_outdated_instructions();
+    kitchen.heal();
+    kitchen.finish_and_verify(&[Need::Cut, Need::Failover, Need::StaleCommand]);
 }
 
-/// Row 27, half of it: what the leader says does not arrive, and it hears everything. Through proxies: the connections look alive.
+/// Row 27 of the failure catalogue, in one direction: the leader receives messages, but its own messages do not arrive. Proxies keep the
+/// connections open.
 #[test]
-fn a_leader_that_only_hears_is_replaced() {
-    let mut dinner = Dinner::begin(&Plan { wiring: Wiring::Proxied, ..plan() }, 2);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
-    let leader = dinner.leader();
-    dinner.cut(&peers_of(leader));
-    dinner.wait_until("another one is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
-    dinner.heal();
-    dinner.ends_well(&[Need::Cut, Need::Failover]);
+fn leader_that_cannot_send_is_replaced() {
+    let mut kitchen = TestKitchen::with_orders(&Plan { wiring: Wiring::Proxied, ..plan() }, 2);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
+    let leader = kitchen.leader();
+    kitchen.cut(&peers_of(leader));
+    kitchen.wait_until("another node is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
+    kitchen.heal();
+    kitchen.finish_and_verify(&[Need::Cut, Need::Failover]);
 }
 
-/// Row 44.
+/// Row 44 of the failure catalogue.
 #[test]
-fn a_leader_that_reaches_its_peers_and_no_broker_hands_over() {
-    let mut dinner = Dinner::begin(&plan(), 2);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
-    let leader = dinner.leader();
-    dinner.part(&[(Party::Node(leader), Party::Broker(1))]);
-    dinner.wait_until("another one is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
-    dinner.deliver_late_when_there_are();
-    dinner.heal();
-    dinner.ends_well(&[Need::Cut, Need::Failover, Need::StaleCommand]);
+fn leader_cut_off_from_broker_hands_over_leadership() {
+    let mut kitchen = TestKitchen::with_orders(&plan(), 2);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
+    let leader = kitchen.leader();
+    kitchen.disconnect(&[(Party::Node(leader), Party::Broker(1))]);
+    kitchen.wait_until("another node is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
+    kitchen.replay_outdated_instructions();
+    kitchen.heal();
+    kitchen.finish_and_verify(&[Need::Cut, Need::Failover, Need::StaleCommand]);
 }
 
-/// Row 43.
+/// Row 43 of the failure catalogue.
 #[test]
-fn devices_on_a_broker_that_the_leader_can_not_reach_move_on_and_work() {
-    let mut dinner = Dinner::begin(&Plan { brokers: Brokers::Mosquitto(2), ..plan() }, 1);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
+fn devices_switch_broker_if_controllers_cannot_reach_it() {
+    let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(2), ..plan() }, 1);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
     let nodes = [1, 2, 3].map(|n| (Party::Node(n), Party::Broker(1)));
-    // No controller reaches it: handing over would not help, the devices must move.
-    let at = dinner.part(&nodes);
-    let devices: Vec<String> = dinner.device_states().into_keys().collect();
-    let spans = dinner.wait_for("every device was told something", |d| {
+    // No controller can reach this broker, so changing the leader would not help. The devices must switch to the other broker.
+    let at = kitchen.disconnect(&nodes);
+    let devices: Vec<String> = kitchen.device_states().into_keys().collect();
+    let spans = kitchen.wait_for("every device has received an instruction", |d| {
         let history = d.history();
         let told = |device: &String| {
             let its = history.devices().filter(|(_, f)| f.event == "instructed" && f.device == *device);
@@ -84,23 +88,23 @@ fn devices_on_a_broker_that_the_leader_can_not_reach_move_on_and_work() {
         devices.iter().map(|device| Some(told(device)? - at)).collect::<Option<Vec<u64>>>()
     });
     let worst = spans.into_iter().max().unwrap_or(0);
-    assert!(worst < 10_000, "a device heard nothing for {worst} ms");
-    dinner.heal();
-    dinner.ends_well(&[Need::Cut]);
+    assert!(worst < 10_000, "a device received no instructions for {worst} ms");
+    kitchen.heal();
+    kitchen.finish_and_verify(&[Need::Cut]);
 }
 
-/// Row 21 for the cut that no one sees: the devices' link to their broker, one way.
+/// Row 21 of the failure catalogue, with a silent failure: the link is cut only from the broker to the devices, and neither side gets an error.
 #[test]
-fn devices_that_are_heard_and_hear_nothing_start_nothing_they_may_not() {
-    let dinner = Dinner::begin(&Plan { wiring: Wiring::Proxied, ..plan() }, 2);
-    dinner.wait_until_one_bakes();
-    let at = dinner.cut(&[(Party::Broker(1), Party::Devices)]);
-    dinner.wait_until("a device found that nobody answers", |d| {
-        // What was held back arrives late: leases that are over by then.
+fn devices_cut_off_from_broker_do_not_start_tasks_without_lease() {
+    let kitchen = TestKitchen::with_orders(&Plan { wiring: Wiring::Proxied, ..plan() }, 2);
+    kitchen.wait_until_baking();
+    let at = kitchen.cut(&[(Party::Broker(1), Party::Devices)]);
+    kitchen.wait_until("the devices have received no lease for 3.5 s", |d| {
+        // While the link is cut, the proxy holds back all messages. Leases among them have expired by the time they arrive.
         let history = d.history();
         let quiet = history.devices().filter(|(_, f)| f.event == "leased").map(|(_, f)| f.t_ms).max().unwrap_or(0);
         brigade::clock::boottime_ms() > quiet.max(at) + 3_500
     });
-    dinner.heal();
-    dinner.ends_well(&[Need::Cut]);
+    kitchen.heal();
+    kitchen.finish_and_verify(&[Need::Cut]);
 }

@@ -1,11 +1,11 @@
-//! Devices that come, go and behave badly.
+//! Tests devices that join, leave or misbehave.
 
-use crate::harness::{Dinner, Plan, line_with};
+use crate::harness::{Plan, TestKitchen, line_with};
 
-/// Rows 1, 15, 17, 30: a robot of each kind is stuck, refuses, fails or is slow; the others are well. Cameras are unsure of every third
-/// step, and reports are doubled and lost.
+/// Rows 1, 15, 17 and 30 of the failure catalogue: robots and ovens get stuck, refuse work or are slow, but at least one device of each kind
+/// works. The cameras report UNSURE for 30% of their inspections. Some reports are duplicated or lost.
 #[test]
-fn a_line_with_every_kind_of_bad_device_delivers_every_order_once() {
+fn kitchen_with_faulty_devices_delivers_every_order_once() {
     let line = line_with(&[
         ("robot1", "stuck = true"),
         ("robot2", "slow_pct = 150, double_report = true"),
@@ -16,45 +16,46 @@ fn a_line_with_every_kind_of_bad_device_delivers_every_order_once() {
         ("camera1", "unsure_pct = 30"),
         ("camera2", "unsure_pct = 30, double_report = true"),
     ]);
-    let dinner = Dinner::begin(&Plan { line, ..Plan::default() }, 3);
-    dinner.wait_until("the stuck robot is out of order", |d| {
-        d.answer_questions();
+    let kitchen = TestKitchen::with_orders(&Plan { line, ..Plan::default() }, 3);
+    kitchen.wait_until("the stuck robot is in quarantine", |d| {
+        d.decide_incidents();
         d.device_states().get("robot1").is_some_and(|state| state == "QUARANTINED")
     });
-    let robot2 = dinner.device_states()["robot2"].clone();
-    assert!(["IDLE", "BUSY"].contains(&robot2.as_str()), "it is only slow: {robot2}");
-    dinner.ends_well(&[]);
+    let robot2 = kitchen.device_states()["robot2"].clone();
+    assert!(["IDLE", "BUSY"].contains(&robot2.as_str()), "a slow robot must not be taken out of service: {robot2}");
+    kitchen.finish_and_verify(&[]);
 }
 
-/// Row 19.
+/// Row 19 of the failure catalogue.
 #[test]
-fn a_robot_cut_off_and_back_with_the_same_boot_gives_no_duplicate() {
-    let mut dinner = Dinner::begin(&Plan { devices_here: true, ..Plan::default() }, 1);
-    dinner.seat_guests(2);
-    dinner.wait_until("robot1 prepares a pizza", |d| {
+fn reconnected_robot_does_not_repeat_its_work() {
+    let mut kitchen = TestKitchen::with_orders(&Plan { devices_here: true, ..Plan::default() }, 1);
+    kitchen.start_guests(2);
+    kitchen.wait_until("robot1 is preparing a pizza", |d| {
         d.has_fact(|f| f.device == "robot1" && f.event == "started" && f.op.as_deref() == Some("prep"))
     });
-    dinner.silence("robot1", true);
-    dinner.wait_until("it is LOST", |d| d.device_states().get("robot1").is_some_and(|state| state == "LOST"));
-    dinner.silence("robot1", false);
-    dinner.wait_until("it works again", |d| {
-        d.answer_questions();
+    kitchen.set_silent("robot1", true);
+    kitchen.wait_until("robot1 is LOST", |d| d.device_states().get("robot1").is_some_and(|state| state == "LOST"));
+    kitchen.set_silent("robot1", false);
+    kitchen.wait_until("robot1 is back in service", |d| {
+        d.decide_incidents();
         d.device_states().get("robot1").is_some_and(|state| state != "LOST" && state != "SUSPECT")
     });
-    let boots = dinner.history().devices().filter(|(_, f)| f.device == "robot1" && f.event == "booted").count();
-    assert_eq!(boots, 1, "the same boot");
-    dinner.ends_well(&[]);
+    let boots = kitchen.history().devices().filter(|(_, f)| f.device == "robot1" && f.event == "booted").count();
+    assert_eq!(boots, 1, "robot1 must not have restarted");
+    kitchen.finish_and_verify(&[]);
 }
 
-/// Row 40.
+/// Row 40 of the failure catalogue.
 #[test]
-fn a_robot_that_joins_under_load_is_adopted_and_works() {
+fn robot_added_under_load_receives_tasks() {
     let line = line_with(&[]) + "[[device]]\nid = \"robot9\"\nkind = \"robot.before_oven\"\n";
-    let mut dinner = Dinner::open_without(&Plan { line, devices_here: true, ..Plan::default() }, &["robot9"]);
-    dinner.seat_guests(4);
-    dinner.wait_until_one_bakes();
-    assert!(!dinner.device_states().contains_key("robot9"), "nobody knows it yet");
-    dinner.power_up("robot9");
-    dinner.wait_until("it works", |d| d.has_fact(|f| f.device == "robot9" && f.event == "started"));
-    dinner.ends_well(&[]);
+    let mut kitchen =
+        TestKitchen::open_without_devices(&Plan { line, devices_here: true, ..Plan::default() }, &["robot9"]);
+    kitchen.start_guests(4);
+    kitchen.wait_until_baking();
+    assert!(!kitchen.device_states().contains_key("robot9"), "the kitchen must not know robot9 yet");
+    kitchen.start_device("robot9");
+    kitchen.wait_until("robot9 has started a task", |d| d.has_fact(|f| f.device == "robot9" && f.event == "started"));
+    kitchen.finish_and_verify(&[]);
 }

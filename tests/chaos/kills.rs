@@ -1,107 +1,117 @@
-//! Controllers that die and hang.
+//! Tests kitchens whose controllers are killed or suspended.
 
 use std::time::{Duration, Instant};
 
 use brigade_check_history::{Answer, Ask, Need};
 
-use crate::harness::{Brokers, Dinner, Plan};
+use crate::harness::{Brokers, Plan, TestKitchen};
 
-/// Row 25, and with embedded brokers row 21 too: the leader's broker dies with it.
+/// Rows 21 and 25 of the failure catalogue: the leader is killed together with its embedded broker.
 #[test]
-fn a_leader_that_is_killed_with_its_broker_loses_nothing_and_nothing_is_done_twice() {
-    let mut dinner = Dinner::begin(&Plan::default(), 2);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
-    let leader = dinner.leader();
-    dinner.kill(&[leader]);
-    dinner.deliver_late_when_there_are();
-    dinner.start(&[leader]);
-    dinner.ends_well(&[Need::Kill, Need::Failover, Need::StaleCommand]);
+fn nothing_is_lost_or_repeated_after_killing_leader_and_its_broker() {
+    let mut kitchen = TestKitchen::with_orders(&Plan::default(), 2);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
+    let leader = kitchen.leader();
+    kitchen.kill(&[leader]);
+    kitchen.replay_outdated_instructions();
+    kitchen.start(&[leader]);
+    kitchen.finish_and_verify(&[Need::Kill, Need::Failover, Need::StaleCommand]);
 }
 
-/// Row 25: all of them at once, as by a power cut of the controllers alone.
+/// Row 25 of the failure catalogue: all controllers are killed at the same time, as in a power cut that does not affect the devices.
 #[test]
-fn three_controllers_killed_at_once_go_on_from_their_logs() {
-    let mut dinner = Dinner::begin(&Plan::default(), 2);
-    dinner.wait_until_one_bakes();
-    dinner.kill(&[1, 2, 3]);
-    dinner.start(&[1, 2, 3]);
-    dinner.ends_well(&[Need::Kill]);
+fn kitchen_recovers_if_all_controllers_are_killed() {
+    let mut kitchen = TestKitchen::with_orders(&Plan::default(), 2);
+    kitchen.wait_until_baking();
+    kitchen.kill(&[1, 2, 3]);
+    kitchen.start(&[1, 2, 3]);
+    kitchen.finish_and_verify(&[Need::Kill]);
 }
 
-/// Rows 25 and 41: a follower dies while every device loses power.
+/// Rows 25 and 41 of the failure catalogue: a follower is killed, and all devices lose power.
 #[test]
-fn a_follower_killed_while_the_devices_reboot_changes_no_outcome() {
-    let mut dinner = Dinner::begin(&Plan::default(), 2);
-    dinner.wait_until_one_bakes();
-    let follower = dinner.followers()[0];
-    dinner.kill(&[follower]);
-    dinner.reboot_devices();
-    dinner.start(&[follower]);
-    dinner.ends_well(&[Need::Kill, Need::PowerCut]);
+fn no_orders_are_lost_if_follower_is_killed_and_devices_reboot() {
+    let mut kitchen = TestKitchen::with_orders(&Plan::default(), 2);
+    kitchen.wait_until_baking();
+    let follower = kitchen.followers()[0];
+    kitchen.kill(&[follower]);
+    kitchen.reboot_devices();
+    kitchen.start(&[follower]);
+    kitchen.finish_and_verify(&[Need::Kill, Need::PowerCut]);
 }
 
-/// Row 26.
+/// Row 26 of the failure catalogue.
 #[test]
-fn a_leader_that_slept_moves_nothing_when_it_wakes() {
-    let mut dinner = Dinner::begin(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
-    let leader = dinner.leader();
-    dinner.pause(leader);
-    dinner.wait_until("another one is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
-    dinner.deliver_late_when_there_are();
-    dinner.resume(leader);
-    dinner.wait_until("it knows that it is not in charge", |d| {
+fn resumed_leader_does_not_control_devices() {
+    let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
+    let leader = kitchen.leader();
+    kitchen.pause(leader);
+    kitchen.wait_until("another node is in charge", |d| d.in_charge().is_some_and(|n| n != leader));
+    kitchen.replay_outdated_instructions();
+    kitchen.resume(leader);
+    kitchen.wait_until("the former leader reports that it is not in charge", |d| {
         d.get_from(leader, "/v1/cluster?consistency=stale").body["tenure"]["in_charge"] == false
     });
-    dinner.ends_well(&[Need::Pause, Need::Failover, Need::StaleCommand]);
+    kitchen.finish_and_verify(&[Need::Pause, Need::Failover, Need::StaleCommand]);
 }
 
-/// Row 28.
+/// Row 28 of the failure catalogue.
 #[test]
-fn two_of_three_lost_stops_the_kitchen_says_so_and_goes_on_when_one_is_back() {
-    let mut dinner = Dinner::begin(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 4);
-    dinner.wait_until_one_bakes();
-    let (leader, followers) = (dinner.leader(), dinner.followers());
+fn kitchen_stops_without_majority_and_continues_once_majority_returns() {
+    let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 4);
+    kitchen.wait_until_baking();
+    let (leader, followers) = (kitchen.leader(), kitchen.followers());
     let lost = [leader, followers[0]];
-    let at = dinner.kill(&lost);
+    let at = kitchen.kill(&lost);
     let left = followers[1];
     let place = Ask::Place { order: "alone".to_owned(), items: vec!["quick".to_owned()] };
-    let answer = dinner.call(left, place);
+    let answer = kitchen.call(left, place);
     assert!(
         matches!(answer, Answer::NotApplied { .. } | Answer::Unknown { .. }),
-        "a minority took an order: {answer:?}"
+        "a node without a majority accepted an order: {answer:?}"
     );
-    let read = dinner.get_from(left, "/v1/kitchen");
-    assert_eq!((read.status, read.problem().as_str()), (503, "no-quorum"), "a read pretends to be fresh");
-    let stale = dinner.get_from(left, "/v1/kitchen?consistency=stale");
-    assert_eq!((stale.status, stale.staleness.as_deref()), (200, Some("unknown")), "a stale read says that it is");
-    // Lease, what may outlive it on a device, and as much again: from here on nothing may start.
+    let read = kitchen.get_from(left, "/v1/kitchen");
+    assert_eq!(
+        (read.status, read.problem().as_str()),
+        (503, "no-quorum"),
+        "a linearizable read must fail without a majority"
+    );
+    let stale = kitchen.get_from(left, "/v1/kitchen?consistency=stale");
+    assert_eq!(
+        (stale.status, stale.staleness.as_deref()),
+        (200, Some("unknown")),
+        "the response to a stale read must say that its age is unknown"
+    );
+    // A lease lasts 3 s, and devices may start certain tasks up to 3 s after its expiry. After these 6 s and a margin, no device may start
+    // anything.
     let quiet_from = at + 3_000 + 3_000 + 500;
     let until = Instant::now() + Duration::from_millis(9_000);
-    dinner.wait_until("the kitchen stands still", |_| Instant::now() >= until);
-    let late = dinner.history().devices().filter(|(_, f)| f.event == "started" && f.t_ms > quiet_from).count();
-    assert_eq!(late, 0, "something started without a majority");
-    dinner.start(&lost);
-    dinner.ends_well(&[Need::Kill, Need::Failover]);
+    kitchen.wait_until("the waiting time has passed", |_| Instant::now() >= until);
+    let late = kitchen.history().devices().filter(|(_, f)| f.event == "started" && f.t_ms > quiet_from).count();
+    assert_eq!(late, 0, "devices started tasks without a majority");
+    kitchen.start(&lost);
+    // Any of the three nodes can now become the leader, including the former one.
+    kitchen.finish_and_verify(&[Need::Kill]);
 }
 
-/// Invariants 6 and 9: a replica that was away comes back through a snapshot, and is the same as the others.
+/// Invariants 6 and 9: after a long absence, a replica catches up by installing a snapshot, and then has the same state as the others.
 #[test]
-fn a_replica_that_was_away_for_long_comes_back_through_a_snapshot() {
-    let mut dinner = Dinner::open(&Plan { snapshot_every: 40, ..Plan::default() });
-    let follower = dinner.followers()[0];
-    dinner.kill(&[follower]);
-    dinner.seat_guests(3);
-    dinner.wait_until("the others are far ahead", |d| {
+fn absent_replica_catches_up_by_installing_snapshot() {
+    let mut kitchen = TestKitchen::open(&Plan { snapshot_every: 40, ..Plan::default() });
+    let follower = kitchen.followers()[0];
+    kitchen.kill(&[follower]);
+    kitchen.start_guests(3);
+    kitchen.wait_until("the other replicas are far ahead", |d| {
         d.history().replicas().filter(|(_, f)| f.replica != follower).count() > 500
     });
-    dinner.start(&[follower]);
-    dinner.wait_until("it installed a snapshot", |d| Need::Snapshot.is_met(&d.history()));
-    // From here on it takes part: what it applies is compared.
-    let leader = dinner.leader();
-    dinner.kill(&[leader]);
-    dinner.start(&[leader]);
-    dinner.ends_well(&[Need::Kill, Need::Snapshot]);
+    kitchen.start(&[follower]);
+    kitchen.wait_until("the replica has installed a snapshot", |d| Need::Snapshot.is_met(&d.history()));
+    // The replica now applies log entries again. `finish_and_verify` compares its state with that of the other replicas.
+    let leader = kitchen.leader();
+    kitchen.kill(&[leader]);
+    kitchen.start(&[leader]);
+    kitchen.finish_and_verify(&[Need::Kill, Need::Snapshot]);
 }

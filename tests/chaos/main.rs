@@ -1,7 +1,8 @@
-//! Whole kitchens as real processes, broken in the middle of dinner: what is killed, frozen and cut off here is what dies in kitchens.
+//! Tests kitchens that consist of real processes. The tests kill or suspend processes, and cut network links.
 //!
-//! Each test breaks one thing on purpose, and ends with the history of everybody who was there judged by every invariant: what devices
-//! physically did and what clients were told, not what controllers believe. The numbers are rows of docs/scenarios.md.
+//! Each test injects one kind of fault. At the end, it checks every invariant against a recorded history. The history contains the devices'
+//! physical actions and the responses to clients, not the controllers' own view. The invariants and the failure catalogue are in
+//! docs/develop/reliability.md.
 
 mod backend;
 mod brokers;

@@ -1,6 +1,8 @@
-//! A release that knows newer rules, one node after the other, while orders go through: replicas of both apply one log.
+//! Upgrades a kitchen to a release with a newer rules version, one node at a time, while clients place orders. During the upgrade, replicas
+//! of both releases apply the same log.
 //!
-//! The older program is this one, held at the rules before by `rules_max`; or a real one, whose path is in `CHAOS_OLD_PROGRAM`.
+//! `rules_max` limits the current program to the previous rules version, so that it acts as the older release. To test a real older release,
+//! set `CHAOS_OLD_PROGRAM` to its path.
 
 use std::collections::BTreeMap;
 
@@ -9,96 +11,101 @@ use brigade_check_history::{Answer, DeviceFact, History, Need, ReplicaDeed, call
 use reqwest::Method;
 use serde_json::json;
 
-use crate::harness::{Brokers, Dinner, Plan};
+use crate::harness::{Brokers, Plan, TestKitchen};
 
-/// The rules before the newest.
-const BEFORE: u32 = Rules::NEWEST.0 - 1;
+/// The rules version before the newest one.
+const PREVIOUS: u32 = Rules::NEWEST.0 - 1;
 
-fn rules(dinner: &Dinner) -> u64 {
-    dinner.wait_for("a replica tells", |d| d.get("/v1/cluster")?["rules"].as_u64())
+fn rules_version(kitchen: &TestKitchen) -> u64 {
+    kitchen.wait_for("a replica reports its rules version", |d| d.get("/v1/cluster")?["rules"].as_u64())
 }
 
-/// Asks for something that the rules before do not have, of a device that is not there: it changes nothing.
-fn ask_for_something_new(dinner: &Dinner) -> (u16, String) {
-    let reply = dinner.send(Method::POST, dinner.leader(), "/v1/devices/nobody/heat-off", &json!({}));
+/// Sends a request that requires the newest rules version. It changes nothing, because the device does not exist.
+fn send_new_request(kitchen: &TestKitchen) -> (u16, String) {
+    let reply = kitchen.send(Method::POST, kitchen.leader(), "/v1/devices/nobody/heat-off", &json!({}));
     (reply.status, reply.problem())
 }
 
 #[test]
-fn a_rolling_upgrade_under_load_loses_nothing_and_raises_the_rules_when_the_last_node_is_new() {
-    let plan = Plan { rules_max: Some(BEFORE), brokers: Brokers::Mosquitto(1), ..Plan::default() };
-    let mut dinner = Dinner::begin(&plan, 2);
-    dinner.seat_guests(2);
-    dinner.wait_until_one_bakes();
-    let (leader, followers) = (dinner.leader(), dinner.followers());
+fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
+    let plan = Plan { rules_max: Some(PREVIOUS), brokers: Brokers::Mosquitto(1), ..Plan::default() };
+    let mut kitchen = TestKitchen::with_orders(&plan, 2);
+    kitchen.start_guests(2);
+    kitchen.wait_until_baking();
+    let (leader, followers) = (kitchen.leader(), kitchen.followers());
     for node in followers {
-        assert_eq!(rules(&dinner), u64::from(BEFORE), "an old one is left");
-        dinner.upgrade(node);
-        dinner.order(1);
+        assert_eq!(
+            rules_version(&kitchen),
+            u64::from(PREVIOUS),
+            "the rules version changed before all nodes were upgraded"
+        );
+        kitchen.upgrade(node);
+        kitchen.order(1);
     }
-    let old = dinner.wait_for("the new ones say what they know", |d| {
+    let old = kitchen.wait_for("the upgraded nodes report the rules version of each member", |d| {
         let members = d.get("/v1/cluster")?["members"].as_array()?.clone();
         members.into_iter().find(|m| m["node"] == leader)?["rules"].as_u64()
     });
-    assert_eq!(old, u64::from(BEFORE), "who holds the rules back can be seen");
-    // A real old program in charge does not even know what is asked.
-    let no = std::env::var("CHAOS_OLD_PROGRAM").map_or((409, "rules-too-old"), |_| (404, "unknown-route"));
-    assert_eq!(ask_for_something_new(&dinner), (no.0, no.1.to_owned()));
-    dinner.upgrade(leader);
-    dinner.order(1);
-    dinner.wait_until("the rules are raised", |d| rules(d) == u64::from(Rules::NEWEST.0));
-    dinner.wait_until("what is new is done", |d| ask_for_something_new(d).1 == "unknown-device");
-    dinner.order(1);
-    // The rules are in everybody's state: whoever takes charge goes by them.
-    let leader = dinner.leader();
-    dinner.kill(&[leader]);
-    dinner.start(&[leader]);
-    let history = dinner.ends_well(&[Need::Kill, Need::Failover]).history;
-    println!("{}", lateness(&history));
+    assert_eq!(old, u64::from(PREVIOUS), "the old node must be listed with its rules version");
+    // A real older release does not have this route at all.
+    let expected = std::env::var("CHAOS_OLD_PROGRAM").map_or((409, "rules-too-old"), |_| (404, "unknown-route"));
+    assert_eq!(send_new_request(&kitchen), (expected.0, expected.1.to_owned()));
+    kitchen.upgrade(leader);
+    kitchen.order(1);
+    kitchen.wait_until("the newest rules version is active", |d| rules_version(d) == u64::from(Rules::NEWEST.0));
+    kitchen.wait_until("the new request is supported", |d| send_new_request(d).1 == "unknown-device");
+    kitchen.order(1);
+    // The new rules version is part of the replicated state, so any node can take charge.
+    let leader = kitchen.leader();
+    kitchen.kill(&[leader]);
+    kitchen.start(&[leader]);
+    let history = kitchen.finish_and_verify(&[Need::Kill, Need::Failover]).history;
+    println!("{}", describe_delays(&history));
 }
 
-/// As for an update: stopped by its service manager and started again, the one in charge last. Guests repeat with their keys what is not
-/// answered, and each gets what he asked for.
+/// Restarts one node after another, as a service manager does during an update. The node in charge is restarted last. Guests repeat failed
+/// requests with the same idempotency key, so every order is created exactly once.
 #[test]
-fn a_rolling_restart_of_all_three_under_load_loses_no_request_and_holds_up_no_instruction() {
-    let mut dinner = Dinner::begin(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
-    dinner.seat_guests(4);
-    dinner.wait_until_one_bakes();
-    let (leader, followers) = (dinner.leader(), dinner.followers());
+fn no_requests_are_lost_during_rolling_restart_under_load() {
+    let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
+    kitchen.start_guests(4);
+    kitchen.wait_until_baking();
+    let (leader, followers) = (kitchen.leader(), kitchen.followers());
     for node in followers.into_iter().chain([leader]) {
-        dinner.upgrade(node);
-        dinner.order(2);
+        kitchen.upgrade(node);
+        kitchen.order(2);
     }
-    let history = dinner.ends_well(&[Need::Failover]).history;
-    println!("{}; {}", lateness(&history), refusals(&history));
+    let history = kitchen.finish_and_verify(&[Need::Failover]).history;
+    println!("{}; {}", describe_delays(&history), describe_calls(&history));
 }
 
-/// How many calls were answered, and how many had to be repeated.
-fn refusals(history: &History) -> String {
+/// Summarizes how many calls were made, and how many of them had to be repeated.
+fn describe_calls(history: &History) -> String {
     let calls = calls(history);
     let unanswered = |answer: &Answer| matches!(answer, Answer::NotApplied { .. } | Answer::Unknown { .. });
     let repeated = calls.iter().filter(|call| call.answer.is_some_and(unanswered)).count();
-    format!("{} calls, {repeated} of them repeated with their key", calls.len())
+    format!("{} calls, {repeated} of them repeated with the same key", calls.len())
 }
 
 #[test]
-fn a_program_that_does_not_know_the_rules_ends_before_it_changes_anything() {
-    let mut dinner = Dinner::begin(&Plan::default(), 1);
-    dinner.wait_until("the rules are raised", |d| rules(d) == u64::from(Rules::NEWEST.0));
-    let follower = dinner.followers()[0];
-    let (code, said) = dinner.downgrade(follower, BEFORE);
+fn program_with_older_rules_version_refuses_to_start() {
+    let mut kitchen = TestKitchen::with_orders(&Plan::default(), 1);
+    kitchen.wait_until("the newest rules version is active", |d| rules_version(d) == u64::from(Rules::NEWEST.0));
+    let follower = kitchen.followers()[0];
+    let (code, said) = kitchen.downgrade(follower, PREVIOUS);
     assert_eq!(code, 70, "{said}");
-    assert!(said.contains(&format!("goes by rules {}", Rules::NEWEST)), "{said}");
-    dinner.upgrade(follower);
-    dinner.order(1);
-    let leader = dinner.leader();
-    dinner.kill(&[leader]);
-    dinner.start(&[leader]);
-    dinner.ends_well(&[Need::Kill]);
+    assert!(said.contains(&format!("uses rules version {}", Rules::NEWEST)), "{said}");
+    kitchen.upgrade(follower);
+    kitchen.order(1);
+    let leader = kitchen.leader();
+    kitchen.kill(&[leader]);
+    kitchen.start(&[leader]);
+    kitchen.finish_and_verify(&[Need::Kill]);
 }
 
-/// How long after the entry that made it each instruction to do something reached its device for the first time.
-fn lateness(history: &History) -> String {
+/// Summarizes how long it takes until a device receives the instruction that results from a log entry, measured from the time when the first
+/// replica applied the entry. Includes only instructions that start a task.
+fn describe_delays(history: &History) -> String {
     let mut applied: BTreeMap<u64, u64> = BTreeMap::new();
     for (_, fact) in history.replicas() {
         if let ReplicaDeed::Applied { index, .. } = fact.deed {

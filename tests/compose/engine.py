@@ -1,4 +1,4 @@
-"""Docker Engine for the test: the one that runs, or one of its own that ends with the test."""
+"""Provides a Docker Engine for the test. If none is running, starts one for the duration of the test."""
 
 import json
 import os
@@ -11,10 +11,10 @@ PACKAGES = {"dockerd": "docker.io", "docker-compose": "docker-compose", "deboots
 
 
 def run(command, check=True, **more):
-    """A command that is done when this returns; its output as text."""
+    """Runs a command, and waits until it has finished. Returns the result, including the output."""
     done = subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, **more)
     if check and done.returncode != 0:
-        raise AssertionError(f"{' '.join(map(str, command))} ended with {done.returncode}:\n{done.stdout[-2000:]}{done.stderr[-3000:]}")
+        raise AssertionError(f"{' '.join(map(str, command))} exited with {done.returncode}:\n{done.stdout[-2000:]}{done.stderr[-3000:]}")
     return done
 
 
@@ -27,7 +27,7 @@ def inspect(what):
 
 
 def install(*programs):
-    """Debian's packages for what is not there."""
+    """Installs the Debian packages for programs that are missing."""
     missing = [PACKAGES[name] for name in programs if not shutil.which(name) and not os.path.exists(f"/usr/sbin/{name}")]
     if missing:
         print("Installing:", *missing, flush=True)
@@ -43,7 +43,7 @@ SWITCHES = ["/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/bridge/bridge-nf-cal
 
 
 class Firewall:
-    """What dockerd changes in this machine's network and leaves behind: rules that drop what others forward, over bridges too."""
+    """Restores the network settings that dockerd has changed. Otherwise, its rules would continue to drop forwarded packets, even on bridges."""
 
     def __init__(self):
         said = {table: run(["iptables-save", "-t", table], check=False).stdout for table in EMPTY}
@@ -54,32 +54,32 @@ class Firewall:
         for rules in self.rules.values():
             run(["iptables-restore"], check=False, input=rules)
         for path in filter(os.path.exists, SWITCHES):
-            # A switch that was not there before came with dockerd.
+            # If dockerd has created the setting, switch it off.
             with open(path, "w") as file:
                 file.write(self.switches.get(path, "0"))
         run(["ip", "link", "delete", "docker0"], check=False)
 
 
 class Engine:
-    """`docker` speaks to it through DOCKER_HOST, for a `with` block. Its images and layers stay in `folder`, so that a second run is short."""
+    """A Docker Engine for a `with` block. If the test starts its own engine, images and layers stay in `folder`, so that the next run is faster."""
 
     def __init__(self, folder):
         self.folder, self.process, self.images = os.path.abspath(folder), None, []
 
     def __enter__(self):
         if docker("info", check=False).returncode == 0 if shutil.which("docker") else False:
-            print("Docker Engine: the one that runs here")
+            print("Docker Engine: using the existing one")
             return self
         install("dockerd", "docker-compose")
         self.firewall = Firewall()
-        # Sockets have short names.
+        # Use a short directory name, because the length of a Unix socket's path is limited.
         self.short = tempfile.mkdtemp(prefix="brigade-docker-")
         os.environ["DOCKER_HOST"] = f"unix://{self.short}/docker.sock"
         for driver in ["overlay2", "vfs"]:
             if self.start(driver):
                 return self
         with open(f"{self.folder}/dockerd.log") as log:
-            raise AssertionError(f"dockerd does not start here (it needs root):\n{log.read()[-3000:]}")
+            raise AssertionError(f"can't start dockerd, which requires root. End of its log:\n{log.read()[-3000:]}")
 
     def start(self, driver):
         os.makedirs(self.folder, exist_ok=True)
@@ -90,7 +90,7 @@ class Engine:
         until = time.monotonic() + 60
         while time.monotonic() < until and self.process.poll() is None:
             if docker("info", check=False).returncode == 0:
-                print(f"Docker Engine: started for this test, {driver}")
+                print(f"Docker Engine: started for this test, with storage driver {driver}")
                 return True
             time.sleep(0.2)
         self.stop()
@@ -105,8 +105,8 @@ class Engine:
                 self.process.kill()
         self.process = None
 
-    def leave_without(self, images):
-        """These are taken out of an engine that is not ours; in ours they serve the next run."""
+    def remove_at_end(self, images):
+        """Marks images for removal at the end if the engine was already running. The test's own engine keeps them for the next run."""
         self.images += images
 
     def __exit__(self, *_):
@@ -119,7 +119,7 @@ class Engine:
 
 
 def compose():
-    """The words that start Compose here: 2, or else 1.29."""
+    """Returns the command for Compose. Prefers version 2, and installs version 1.29 if there is none."""
     if docker("compose", "version", check=False).returncode == 0:
         return ["docker", "compose"]
     install("docker-compose")

@@ -1,7 +1,7 @@
-"""The public images that docker-compose.yml and cluster/Dockerfile name: pulled where a registry is reachable, else made of Debian's packages.
+"""Provides the public images used by docker-compose.yml and cluster/Dockerfile. If no registry is available, builds substitutes from Debian packages.
 
-A stand-in has the name, the user's number, the entry point and the paths of the image in whose place it stands, and Debian 12's program.
-Grafana is no package of Debian: where no registry is reachable, it is not there.
+A substitute has the same name, user ID, entry point and paths as the original image, but contains the program from Debian 12. There is no
+substitute for Grafana, because Debian has no package for it.
 """
 
 import os
@@ -11,8 +11,8 @@ import subprocess
 from engine import docker, install, run
 
 BASE = "debian:bookworm-slim"
-# Name, Debian's packages, what is done in its root, what is said of it.
-STAND_INS = {
+# For each image name: Debian packages, a script to run in the new root file system, and Dockerfile instructions for `docker import`.
+SUBSTITUTES = {
     BASE: ([], "", ["CMD [\"bash\"]"]),
     "eclipse-mosquitto:2": (
         ["mosquitto", "mosquitto-clients"],
@@ -27,7 +27,7 @@ STAND_INS = {
         ln -sf /usr/lib/postgresql/15/bin/* /usr/local/bin/
         cat >/usr/local/bin/docker-entrypoint.sh <<'SCRIPT'
 #!/bin/sh
-# What of the official image's entry point the compose file uses.
+# Implements the parts of the official image's entry point that the compose file needs.
 set -eu
 export PGDATA=/var/lib/postgresql/data
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
@@ -49,21 +49,21 @@ SCRIPT
         ["ENTRYPOINT [\"/usr/bin/prometheus\"]", "USER 65534", "WORKDIR /prometheus"],
     ),
 }
-# What Debian's own slim image leaves out, and what only apt needs.
+# Directories in /usr/share to leave out, as in Debian's own slim image.
 LEFT_OUT = ["doc", "man", "locale", "info", "lintian", "groff", "linda"]
 
 
 def mirror():
-    """Where this machine's apt gets Debian from."""
+    """Returns the URL of the Debian mirror that this machine uses."""
     lines = run(["apt-get", "indextargets", "--format", "$(SITE) $(CODENAME)", "Created-By: Packages"]).stdout.split("\n")
     sites = [line.split()[0] for line in lines if line.endswith(" bookworm")]
     return sites[0] if sites else "http://deb.debian.org/debian"
 
 
-def stand_in(name, folder):
-    """Imports an image under a public name."""
+def build_substitute(name, folder):
+    """Builds a substitute, and imports it with the name of the original image."""
     install("debootstrap")
-    packages, script, changes = STAND_INS[name]
+    packages, script, changes = SUBSTITUTES[name]
     root, cache = os.path.join(folder, "root"), os.path.join(folder, "packages")
     shutil.rmtree(root, ignore_errors=True)
     os.makedirs(cache, exist_ok=True)
@@ -77,18 +77,18 @@ def stand_in(name, folder):
     docker("import", *[word for change in changes for word in ("--change", change)], "-", name, stdin=tar.stdout)
     tar.stdout.close()
     if tar.wait() != 0:
-        raise AssertionError(f"{root} could not be packed")
+        raise AssertionError(f"tar can't pack {root}")
     shutil.rmtree(root)
 
 
-def provide(folder, names=STAND_INS):
-    """Every image is there when this returns. Which of them are stand-ins, and which of those were made now."""
+def provide(folder, names=SUBSTITUTES):
+    """Ensures that all images exist. Returns the names of all substitutes, and the names of those that were just built."""
     made = []
     missing = [name for name in names if docker("image", "inspect", name, check=False).returncode != 0]
     for name in missing:
         if docker("pull", "--quiet", name, check=False).returncode == 0:
             continue
-        print(f"{name}: no registry is reachable; made of Debian's packages", flush=True)
-        stand_in(name, folder)
+        print(f"{name}: not available from a registry; building a substitute from Debian packages", flush=True)
+        build_substitute(name, folder)
         made.append(name)
     return [name for name in names if not docker("image", "inspect", "--format", "{{.RepoDigests}}", name).stdout.strip("[]\n")], made

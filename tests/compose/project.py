@@ -1,4 +1,4 @@
-"""The project of docker-compose.yml as the test runs it: its containers, networks, APIs and tokens."""
+"""Runs the project in docker-compose.yml, and gives access to its containers, networks, APIs and tokens."""
 
 import json
 import os
@@ -26,17 +26,17 @@ def free_port():
 
 
 def wait_for(what, condition, limit_s=90):
-    """How long it took, in seconds."""
+    """Waits until a condition is true. Returns the waiting time in seconds."""
     begun = time.monotonic()
     while not condition():
         if time.monotonic() > begun + limit_s:
-            raise TimeoutError(f"{what}: not within {limit_s} s")
+            raise TimeoutError(f"timed out after {limit_s} s: {what}")
         time.sleep(0.1)
     return time.monotonic() - begun
 
 
 class Site:
-    """Ends with its `with` block, volumes and networks too."""
+    """The running project. It is removed at the end of the `with` block, including its volumes and networks."""
 
     def __init__(self, compose, image, speed, profiles=("line",)):
         self.project, self.profiles = f"brigade-test-{os.getpid()}", profiles
@@ -63,16 +63,16 @@ class Site:
         return run([*self.words, *words], check, env=self.env)
 
     def up(self):
-        """Returns when every service that stays is healthy, or at least runs; how long that took, in seconds."""
+        """Starts the project, and waits until all services are healthy (or running if they have no health check). Returns the time in seconds."""
         begun = time.monotonic()
         self.compose("up", "--detach", "--no-build", *self.services())
         self.ids = {name: self.compose("ps", "--quiet", name).stdout.strip() for name in self.services()}
         for name in self.services():
-            wait_for(f"{name} is well", lambda name=name: self.is_well(name), 180)
+            wait_for(f"{name} is healthy", lambda name=name: self.is_well(name), 180)
         return time.monotonic() - begun
 
     def services(self):
-        """What stays. Grafana only where its image is: no package of Debian stands in for it."""
+        """Returns the names of all long-running services. Leaves out Grafana if its image is not available, because it has no substitute."""
         names = [*CONTROLLERS, *self.brokers, "postgres", "backend", *(["line"] if "line" in self.profiles else [])]
         if "monitoring" in self.profiles:
             names.append("prometheus")
@@ -88,11 +88,11 @@ class Site:
         return inspect(self.ids[name])
 
     def secret(self, file):
-        """What the operator is told to type."""
+        """Reads a secret with the command from the documentation."""
         return self.compose("run", "--rm", "--no-deps", "site", "-c", f"cat /site/{file}").stdout.strip()
 
-    def learn(self):
-        """The admin's token and whom to trust, as an operator would."""
+    def read_credentials(self):
+        """Reads the tokens and the CA certificate, as an operator does."""
         self.token, self.operator = self.secret("admin-token"), self.secret("operator-token")
         self.trust(self.secret("certs/ca.pem"))
 
@@ -106,7 +106,7 @@ class Site:
         return f"https://localhost:{self.ports[name]}"
 
     def ask(self, name, path, body=None, method=None, token=None, limit_s=10):
-        """Of one service. An answer with a bad status is an HTTPError, none is an OSError."""
+        """Sends a request to a service. Raises HTTPError for an error status, and another OSError if there is no response."""
         headers = {"content-type": "application/json", "authorization": f"Bearer {token or self.token}"}
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(self.url(name) + path, data, headers, method=method)
@@ -114,7 +114,7 @@ class Site:
             return json.load(answer)
 
     def any(self, path, body=None, method=None):
-        """Of any controller: reads, and what is safe to repeat, until one answers."""
+        """Sends a request to one controller after another until one responds. It must be safe to repeat the request."""
         until, why = time.monotonic() + 60, None
         while time.monotonic() < until:
             for name in CONTROLLERS:
@@ -127,10 +127,10 @@ class Site:
                 except OSError as error:
                     why = error
             time.sleep(0.2)
-        raise TimeoutError(f"no controller answers {path}: {why}")
+        raise TimeoutError(f"no controller responds to {path}: {why}")
 
     def everything(self, name, path, token=None):
-        """All pages of a list."""
+        """Returns the items on all pages of a list."""
         items, cursor = [], ""
         while True:
             page = self.ask(name, f"{path}{cursor}", token=token) if name else self.any(f"{path}{cursor}")
@@ -139,8 +139,8 @@ class Site:
                 return items
             cursor = f"&cursor={page['next']}"
 
-    def charge(self):
-        """The service in charge and its epoch, as whoever is furthest sees it; (None, 0) while there is nobody."""
+    def leader_and_epoch(self):
+        """Returns the service in charge and its epoch, or (None, 0) if there is none. If the controllers disagree, uses the highest epoch."""
         seen = [(None, 0)]
         for name in CONTROLLERS:
             try:
@@ -151,10 +151,10 @@ class Site:
         return max(seen, key=lambda one: one[1])
 
     def crash(self, name):
-        """SIGKILL from outside of the container: its restart policy brings it back. (`docker kill` would count as a person's stop.)"""
+        """Kills the process from outside the container, so that Docker restarts it. The restart policy does not apply after `docker kill`."""
         before = self.container(name)
         os.kill(before["State"]["Pid"], signal.SIGKILL)
-        return wait_for(f"{name} was started again", lambda: self.container(name)["State"]["StartedAt"] != before["State"]["StartedAt"] and self.container(name)["State"]["Running"])
+        return wait_for(f"Docker restarts {name}", lambda: self.container(name)["State"]["StartedAt"] != before["State"]["StartedAt"] and self.container(name)["State"]["Running"])
 
     def network(self, name):
         return f"{self.project}_{name}"
@@ -163,11 +163,11 @@ class Site:
         docker("network", "disconnect", self.network(network), self.ids[name])
 
     def join(self, name, network):
-        # Whichever broker it is, it has the mosquitto's name.
+        # Embedded brokers use the same host names as the mosquitto containers.
         alias = dict(zip(self.brokers, MOSQUITTOS)).get(name, name)
         docker("network", "connect", "--alias", alias, self.network(network), self.ids[name])
 
     def record(self):
-        """What happened on the simulated devices: they trust no controller, and nobody can tell them what to write."""
+        """Returns the simulated devices' record of physical events, which is independent of the controllers."""
         text = docker("exec", self.ids["line"], "cat", "/var/lib/brigade/record.jsonl").stdout
         return [json.loads(line) for line in text.splitlines() if line.endswith("}")]

@@ -1,7 +1,7 @@
-//! docs/asyncapi.json and the code say the same of the device protocol: topics, quality of service, what is retained, sizes, and payloads.
+//! Checks that docs/devices/asyncapi.json matches the code: topics, quality of service, retained messages, size limits and payloads.
 //!
-//! Payloads are compared by trying: each golden message with one member left out or of another type is valid by its schema exactly when the
-//! decoder takes it. A firmware author may rely on either.
+//! To compare the schemas with the decoders, the tests change or remove each member of every golden message in turn. Schema and decoder must
+//! either both accept or both refuse the result, because firmware developers may rely on either.
 
 use std::collections::BTreeSet;
 
@@ -14,10 +14,10 @@ use serde_json::{Value, json};
 use crate::mqtt::golden_by_name;
 
 fn document() -> Value {
-    serde_json::from_str(include_str!("../../docs/asyncapi.json")).expect("the document is JSON")
+    serde_json::from_str(include_str!("../../docs/devices/asyncapi.json")).expect("the document is JSON")
 }
 
-/// The channel, the leaf that it is, and the most bytes that a receiver accepts.
+/// The name of each channel, its topic leaf, and the maximum payload size in bytes.
 const CHANNELS: [(&str, Leaf, usize); 9] = [
     ("conn", Leaf::Conn, Conn::BYTES_MAX),
     ("facts", Leaf::Facts, Facts::BYTES_MAX),
@@ -30,22 +30,22 @@ const CHANNELS: [(&str, Leaf, usize); 9] = [
     ("leader", Leaf::Leader, Leader::BYTES_MAX),
 ];
 
-/// The message of a channel, and its name.
+/// Returns the name and definition of a channel's message.
 fn message_of<'a>(document: &'a Value, channel: &str) -> (&'a str, &'a Value) {
     let messages = document["channels"][channel]["messages"].as_object().expect("a channel has messages");
-    let (name, _) = messages.iter().next().expect("it has one");
+    let (name, _) = messages.iter().next().expect("the channel has a message");
     (name, &document["components"]["messages"][name])
 }
 
 fn validator(document: &Value, schema: &str) -> Validator {
     let registry = Registry::new().add("urn:protocol", Resource::from_contents(document.clone()));
-    let registry = registry.expect("the document has a name").prepare().expect("its references lead somewhere");
+    let registry = registry.expect("the document can be registered").prepare().expect("all references are valid");
     let options = jsonschema::options().with_draft(Draft::Draft7).with_registry(&registry);
-    options.build(&json!({ "$ref": format!("urn:protocol{schema}") })).expect("the schema is one")
+    options.build(&json!({ "$ref": format!("urn:protocol{schema}") })).expect("the schema is valid")
 }
 
 #[test]
-fn every_topic_is_described_as_the_code_has_it() {
+fn topics_in_asyncapi_document_match_code() {
     let document = document();
     let (kitchen, device) = ("k1".parse::<Id>().unwrap(), "robot1".parse().unwrap());
     assert_eq!(document["channels"].as_object().map(serde_json::Map::len), Some(CHANNELS.len()));
@@ -58,8 +58,8 @@ fn every_topic_is_described_as_the_code_has_it() {
         };
         let address = document["channels"][channel]["address"].as_str().unwrap();
         assert_eq!(address.replace("{kitchen}", "k1").replace("{device}", "robot1"), topic.name(&kitchen));
-        let is_heard = Leaf::FROM_DEVICE.contains(&leaf);
-        let (verb, action) = if is_heard { ("hear", "receive") } else { ("say", "send") };
+        let is_received = Leaf::FROM_DEVICE.contains(&leaf);
+        let (verb, action) = if is_received { ("hear", "receive") } else { ("say", "send") };
         let operation = &document["operations"][format!("{verb}_{channel}")];
         assert_eq!(
             (&operation["action"], &operation["channel"]["$ref"]),
@@ -72,7 +72,7 @@ fn every_topic_is_described_as_the_code_has_it() {
 }
 
 #[test]
-fn the_examples_are_the_golden_messages_and_keep_to_their_schemas() {
+fn examples_are_valid_and_match_golden_messages() {
     let document = document();
     let golden = golden_by_name();
     let mut shown = BTreeSet::new();
@@ -88,16 +88,16 @@ fn the_examples_are_the_golden_messages_and_keep_to_their_schemas() {
             shown.insert(file.to_owned());
         }
     }
-    assert_eq!(shown, golden.into_keys().collect(), "every golden message is an example");
+    assert_eq!(shown, golden.into_keys().collect(), "every golden message must be used as an example");
 }
 
-/// Where the decoder is more patient than the contract: what a firmware must say all the same, or what is nobody's to judge.
-fn is_forgiven(pointer: &str) -> bool {
-    // Measurements are for people; a percentage beyond 100 is a percentage.
+/// Returns true for members that the schema restricts more than the decoder does.
+fn is_checked_only_by_schema(pointer: &str) -> bool {
+    // Measurements are only displayed, so a value that is out of range does no harm.
     pointer.starts_with("/telem") || ["/conf", "/pct", "/temp_dc"].iter().any(|end| pointer.ends_with(end))
 }
 
-/// Every place in a value.
+/// Collects the JSON pointers to all members of a value.
 fn pointers(value: &Value, at: &str, found: &mut Vec<String>) {
     let mut inside = |name: &str, value: &Value| {
         let at = format!("{at}/{name}");
@@ -111,26 +111,26 @@ fn pointers(value: &Value, at: &str, found: &mut Vec<String>) {
     }
 }
 
-/// The value with one place changed, or left out.
+/// Replaces one member of a value, or removes it if `to` is None.
 fn changed(value: &Value, pointer: &str, to: Option<&Value>) -> Value {
     let mut value = value.clone();
-    let (parent, name) = pointer.rsplit_once('/').expect("a place is in something");
-    match (value.pointer_mut(parent).expect("it is there"), to) {
+    let (parent, name) = pointer.rsplit_once('/').expect("the pointer has a parent");
+    match (value.pointer_mut(parent).expect("the parent exists"), to) {
         (Value::Object(members), None) => drop(members.remove(name)),
         (Value::Object(members), Some(to)) => drop(members.insert(name.to_owned(), to.clone())),
-        (Value::Array(items), None) => drop(items.remove(name.parse().expect("a number"))),
-        (Value::Array(items), Some(to)) => items[name.parse::<usize>().expect("a number")] = to.clone(),
-        (Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_), _) => unreachable!("nothing is in it"),
+        (Value::Array(items), None) => drop(items.remove(name.parse().expect("an index"))),
+        (Value::Array(items), Some(to)) => items[name.parse::<usize>().expect("an index")] = to.clone(),
+        (Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_), _) => unreachable!("no members"),
     }
     value
 }
 
 #[test]
-fn what_is_valid_by_the_schemas_is_what_the_decoders_take() {
+fn schemas_and_decoders_accept_the_same_payloads() {
     let document = document();
     let others =
         [json!(-1), json!(1.5), json!(7), json!("x y"), json!("x-y"), json!(true), json!([{}]), json!({ "a": 1 })];
-    let (mut refused, mut taken) = (0, 0);
+    let (mut refused, mut accepted) = (0, 0);
     for (channel, leaf, _) in CHANNELS {
         let message = message_of(&document, channel).1;
         let validator = validator(&document, message["payload"]["$ref"].as_str().unwrap());
@@ -138,16 +138,16 @@ fn what_is_valid_by_the_schemas_is_what_the_decoders_take() {
             let payload = &example["payload"];
             let mut places = Vec::new();
             pointers(payload, "", &mut places);
-            for place in places.iter().filter(|place| !is_forgiven(place)) {
+            for place in places.iter().filter(|place| !is_checked_only_by_schema(place)) {
                 for other in others.iter().map(Some).chain([None]) {
                     let value = changed(payload, place, other);
                     let (by_schema, decoded) =
                         (validator.is_valid(&value), Message::decode(leaf, value.to_string().as_bytes()));
                     assert_eq!(by_schema, decoded.is_ok(), "{}: {place} as {other:?}: {decoded:?}", example["name"]);
-                    if by_schema { taken += 1 } else { refused += 1 }
+                    if by_schema { accepted += 1 } else { refused += 1 }
                 }
             }
         }
     }
-    assert!(refused > 1_000 && taken > 300, "{refused} were refused and {taken} taken: that is too few to tell");
+    assert!(refused > 1_000 && accepted > 300, "too few cases: {refused} refused, {accepted} accepted");
 }

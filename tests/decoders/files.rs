@@ -1,4 +1,4 @@
-//! Files that people write: a controller's configuration, and a line of simulated devices.
+//! Tests the parsers for files written by people: controller configurations, and line files for simulated devices.
 
 use std::path::Path;
 
@@ -31,10 +31,10 @@ kind = "camera"
 stages = ["prep"]
 "#;
 
-/// The example of the repository, and one with every table.
+/// Returns the example configuration from the repository, and the same configuration with all default values included.
 fn configurations() -> Vec<Vec<u8>> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster");
-    let example = std::fs::read(folder.join("node1.toml")).expect("the example is there");
+    let example = std::fs::read(folder.join("node1.toml")).expect("the example exists");
     let config = read(&example).expect("the example is valid");
     vec![example, written(&config)]
 }
@@ -45,19 +45,19 @@ fn read(bytes: &[u8]) -> Result<Config, String> {
 }
 
 fn written(config: &Config) -> Vec<u8> {
-    toml::to_string(config).expect("a configuration can be written").into_bytes()
+    toml::to_string(config).expect("the configuration can be converted to TOML").into_bytes()
 }
 
 proptest! {
     #![proptest_config(cases(400))]
 
     #[test]
-    fn a_configuration_is_read_or_says_what_is_wrong(bytes in mutated(configurations())) {
+    fn parsing_mutated_configuration_never_panics(bytes in mutated(configurations())) {
         survives(&bytes, read, written)?;
     }
 
     #[test]
-    fn whatever_is_read_is_checked_without_a_panic(bytes in mutated(configurations())) {
+    fn checking_mutated_configuration_never_panics(bytes in mutated(configurations())) {
         if let Ok(config) = read(&bytes) {
             for fault in config.faults() {
                 says_what_is_wrong(&fault.to_string())?;
@@ -70,15 +70,15 @@ proptest! {
     }
 
     #[test]
-    fn a_line_file_is_read_or_says_what_is_wrong(bytes in mutated(vec![LINE.as_bytes().to_vec()])) {
+    fn parsing_mutated_line_file_never_panics(bytes in mutated(vec![LINE.as_bytes().to_vec()])) {
         if let Err(error) = Line::parse(&String::from_utf8_lossy(&bytes)) {
             says_what_is_wrong(&error.to_string())?;
-            prop_assert!(error.to_string().len() < 5_000, "a long line is not repeated");
+            prop_assert!(error.to_string().len() < 5_000, "the error must not contain a very long line from the file");
         }
     }
 }
 
 #[test]
-fn the_line_of_the_corpus_is_valid() {
-    assert_eq!(Line::parse(LINE).expect("it is valid").devices.len(), 3);
+fn line_file_in_corpus_is_valid() {
+    assert_eq!(Line::parse(LINE).expect("the line file is valid").devices.len(), 3);
 }

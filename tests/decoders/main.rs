@@ -1,9 +1,10 @@
-//! Every decoder, fed with arbitrary and mutated input: never a panic or an endless loop, memory bounded by the input, and errors that say
-//! what is wrong. What decodes encodes again to something that decodes to the same.
+//! Passes arbitrary and damaged input to every decoder. Decoders must not panic, hang, or allocate much more memory than the size of the input,
+//! and their errors must be clear. Encoding a decoded value and decoding it again must yield the same value.
 //!
-//! Here: MQTT payloads and topics, configuration and line files, the kitchen's rows, the devices' record. What is private to its module
-//! is tested there, with the same `mutation`: Raft's bodies, log entries and snapshot files in `crates/replica/src/decoders.rs`, HTTP bodies and queries in
-//! `crates/controller/src/http/decoders.rs` (`cargo test --package brigade-replica --package brigade-controller decoders`). Whole requests are sent by tests/http/fuzz.rs.
+//! This suite covers MQTT payloads and topics, configuration and line files, the kitchen's rows, and the devices' record. Private decoders are
+//! tested in their own crates, with the same mutations: Raft messages, log entries and snapshot files in `crates/replica/src/decoders.rs`,
+//! HTTP bodies and queries in `crates/controller/src/http/decoders.rs`. To run these tests: `cargo test --package brigade-replica --package
+//! brigade-controller decoders`. tests/http/fuzz.rs sends complete requests.
 
 mod asyncapi;
 mod files;

@@ -1,4 +1,4 @@
-//! MQTT: every payload, from the golden files; topics; and who takes them in, a device's session and a tenure's intake.
+//! Tests the decoders for MQTT payloads and topics, and the code with which a leader processes messages from devices.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -14,17 +14,18 @@ use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
 const LEAVES: [Leaf; 9] =
     [Leaf::Conn, Leaf::Facts, Leaf::State, Leaf::Hb, Leaf::Obs, Leaf::Lease, Leaf::Cmd, Leaf::AllCmd, Leaf::Leader];
 
-/// Every golden message, and the leaf that its name says.
+/// Returns all golden messages with their topic leaves.
 fn golden() -> Vec<(Leaf, Vec<u8>)> {
     golden_by_name().into_values().collect()
 }
 
-/// The same, by the names of their files.
+/// Returns all golden messages by file name. The file name determines the topic leaf.
 pub fn golden_by_name() -> BTreeMap<String, (Leaf, Vec<u8>)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/protocol");
     let read = |entry: std::io::Result<std::fs::DirEntry>| {
-        let path = entry.expect("the folder can be read").path();
-        let name = path.file_stem().and_then(|n| n.to_str()).expect("golden files have plain names").to_owned();
+        let path = entry.expect("the directory is readable").path();
+        let name =
+            path.file_stem().and_then(|n| n.to_str()).expect("the name of a golden file is valid UTF-8").to_owned();
         let leaf = match name.split(['-', '.']).next() {
             Some("conn") => Leaf::Conn,
             Some("facts") => Leaf::Facts,
@@ -35,24 +36,23 @@ pub fn golden_by_name() -> BTreeMap<String, (Leaf, Vec<u8>)> {
             Some("cmd") => Leaf::Cmd,
             Some("all") => Leaf::AllCmd,
             Some("leader") => Leaf::Leader,
-            other => panic!("{name}: no leaf is called {other:?}"),
+            other => panic!("{name}: there is no topic leaf {other:?}"),
         };
-        (name, (leaf, std::fs::read(path).expect("a golden file can be read")))
+        (name, (leaf, std::fs::read(path).expect("the golden file is readable")))
     };
-    std::fs::read_dir(folder).expect("there are golden files").map(read).collect()
+    std::fs::read_dir(folder).expect("the golden files exist").map(read).collect()
 }
 
 fn corpus() -> Vec<Vec<u8>> {
     golden().into_iter().map(|(_, bytes)| bytes).collect()
 }
 
-/// What is near the limit may grow past it when it is written with all its fields: only that is forgiven.
 fn is_too_large(error: &Error) -> bool {
     matches!(error, Error::TooLarge { .. })
 }
 
 #[test]
-fn the_corpus_has_every_leaf_and_decodes() {
+fn corpus_covers_every_topic_leaf_and_can_be_decoded() {
     let golden = golden();
     for leaf in LEAVES {
         assert!(golden.iter().any(|(l, _)| *l == leaf), "{leaf:?} has no golden file");
@@ -67,20 +67,21 @@ proptest! {
     #![proptest_config(cases(2_000))]
 
     #[test]
-    fn a_payload_decodes_on_its_leaf_or_says_why_not(bytes in mutated(corpus())) {
+    fn decoding_mutated_payload_never_panics(bytes in mutated(corpus())) {
         for leaf in LEAVES {
             let decode = |bytes: &[u8]| Message::decode(leaf, bytes);
-            let grows = decode(&bytes).is_ok_and(|m| decode(&m.encode()).is_err_and(|e| is_too_large(&e)));
-            if !grows {
+            // Encoding adds the optional members that the payload lacks. This may make the message too large, which is acceptable.
+            let becomes_too_large = decode(&bytes).is_ok_and(|m| decode(&m.encode()).is_err_and(|e| is_too_large(&e)));
+            if !becomes_too_large {
                 survives(&bytes, decode, Message::encode)?;
             }
         }
-        // What can't be decoded may still name the instruction that is to be refused.
+        // The ID of a refused instruction is read even if the payload is invalid.
         let _ = instruction_id_of(&bytes);
     }
 
     #[test]
-    fn a_report_of_a_device_is_understood_or_refused_whatever_it_holds(bytes in mutated(corpus())) {
+    fn processing_mutated_device_report_never_panics(bytes in mutated(corpus())) {
         if let Ok(Message::State(state)) = Message::decode(Leaf::State, &bytes) {
             let _ = state.to_report();
         }
@@ -90,10 +91,10 @@ proptest! {
     }
 
     #[test]
-    fn a_tenure_takes_in_or_refuses_whatever_comes(bytes in mutated(corpus()), retained: bool) {
+    fn leader_never_panics_on_mutated_device_message(bytes in mutated(corpus()), retained: bool) {
         let (kitchen, mut memory) = (Kitchen::default(), Memory::default());
         for leaf in Leaf::FROM_DEVICE {
-            let topic = Topic::Device("robot1".parse().expect("an id"), leaf);
+            let topic = Topic::Device("robot1".parse().expect("the ID is valid"), leaf);
             if let Err(error) = intake::read(&kitchen, &mut memory, 0, &topic, &bytes, retained, 1_000) {
                 says_what_is_wrong(&error.to_string())?;
             }
@@ -101,7 +102,7 @@ proptest! {
     }
 
     #[test]
-    fn a_topic_is_taken_apart_and_put_together_again(name in "(brigade/v1/)?[a-z0-9.:/+#é-]{0,80}|brigade/v1/k[a-z]{0,3}/(robot1|all|ctl)/(cmd|hb|state|leader|x)(/x)?") {
+    fn parsing_arbitrary_topic_never_panics(name in "(brigade/v1/)?[a-z0-9.:/+#é-]{0,80}|brigade/v1/k[a-z]{0,3}/(robot1|all|ctl)/(cmd|hb|state|leader|x)(/x)?") {
         match Topic::parse(&name) {
             Ok((kitchen, topic)) => prop_assert_eq!(topic.name(&kitchen), name),
             Err(error) => says_what_is_wrong(&error.to_string())?,
@@ -110,10 +111,10 @@ proptest! {
 }
 
 #[test]
-fn a_payload_of_more_bytes_than_its_leaf_may_have_is_refused_unread() {
-    let flood = vec![b'['; 1 << 20];
+fn oversized_payload_is_refused_before_parsing() {
+    let oversized = vec![b'['; 1 << 20];
     for leaf in LEAVES {
-        let error = Message::decode(leaf, &flood).expect_err("it is too large");
+        let error = Message::decode(leaf, &oversized).expect_err("the payload is too large");
         assert!(is_too_large(&error), "{leaf:?}: {error}");
     }
     assert_eq!(brigade::protocol::State::BYTES_MAX, 16_384);

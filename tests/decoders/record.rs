@@ -1,4 +1,4 @@
-//! The devices' record of physical facts, and the facts that robots of another make tell the simulated world.
+//! Tests the decoders for the devices' record of physical facts, and for the facts that third-party robots report to the simulated world.
 
 use brigade::cli::local::record::Record;
 use brigade::device::sim::ForeignFact;
@@ -26,8 +26,8 @@ proptest! {
     #![proptest_config(cases(1_500))]
 
     #[test]
-    fn a_fact_is_read_or_refused(line in mutated(lines())) {
-        let encode = |entry: &DeviceFact| serde_json::to_vec(entry).expect("entries have text keys");
+    fn decoding_mutated_fact_never_panics(line in mutated(lines())) {
+        let encode = |entry: &DeviceFact| serde_json::to_vec(entry).expect("the fact can be converted to JSON");
         survives(&line, |bytes| serde_json::from_slice::<DeviceFact>(bytes), encode)?;
         if let Err(error) = serde_json::from_slice::<ForeignFact>(&line) {
             says_what_is_wrong(&error.to_string())?;
@@ -35,7 +35,7 @@ proptest! {
     }
 
     #[test]
-    fn what_is_counted_from_a_damaged_record_is_counted_without_a_panic(
+    fn computing_totals_of_damaged_record_never_panics(
         damaged in prop::collection::vec(mutated(lines()), 0..12),
         kills in prop::collection::vec(any::<u64>(), 0..4),
     ) {

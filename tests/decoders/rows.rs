@@ -1,5 +1,5 @@
-//! The rows of a kitchen: what RocksDB keeps and snapshots hold. A damaged row is named by its key, or gives a kitchen that has the same rows
-//! again.
+//! Tests the decoder for a kitchen's rows, as stored in RocksDB and in snapshots. Loading a damaged row must either fail with an error that
+//! contains its key, or yield a kitchen whose rows can be loaded again.
 
 use std::sync::LazyLock;
 
@@ -31,32 +31,34 @@ fn facts(kind: DeviceKind) -> Facts {
     }
 }
 
-/// What an idle device says, under the epoch of the first entry.
+/// Returns a report from an idle device. It contains the epoch that begins with the first log entry.
 fn report() -> Report {
     let state = br#"{"v":1,"boot":"0000000000000007","rev":1,"mode":"AUTOMATIC","cond":"IDLE","estop":false,
         "fence":{"epoch":1099511627777},"holds":[],"tasks":[],"cmds":[],"errors":[]}"#;
-    decode::<State>(state).expect("it is a state").to_report().report
+    decode::<State>(state).expect("the state is valid").to_report().report
 }
 
-/// A kitchen with something in every table that a few entries can fill.
+/// The rows of a kitchen after a few log entries, which add data to as many tables as possible.
 static KITCHEN: LazyLock<Vec<Row>> = LazyLock::new(|| {
     let mut commands =
         vec![Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() }];
     commands.extend(built_in_menu().into_iter().map(|recipe| Command::PutRecipe { recipe }));
     for (name, kind) in [("b", DeviceKind::BeforeOven), ("o", DeviceKind::Oven), ("a", DeviceKind::AfterOven)] {
-        let device: brigade::kitchen::DeviceId = name.parse().expect("an id");
+        let device: brigade::kitchen::DeviceId = name.parse().expect("the ID is valid");
         commands.push(Command::RecordFacts { device: device.clone(), boot: 7, facts: facts(kind) });
         commands.push(Command::RecordReport { device, report: report() });
     }
     for n in 0..3 {
-        let (id, items) = (format!("o{n}").parse().expect("an id"), vec!["margherita".parse().expect("an id")]);
+        let (id, items) =
+            (format!("o{n}").parse().expect("the ID is valid"), vec!["margherita".parse().expect("the ID is valid")]);
         commands.push(Command::PlaceOrder(NewOrder { id, items, priority: 0, promise_ms: None }));
     }
-    let (id, hash) = ("t1".parse().expect("an id"), "0f".repeat(32).try_into().expect("64 digits"));
+    let (id, hash) =
+        ("t1".parse().expect("the ID is valid"), "0f".repeat(32).try_into().expect("the hash has 64 digits"));
     let new = NewToken { id, name: "ann".to_owned(), role: Role::Operator, hash, life_ms: Some(60_000) };
     commands.push(Command::AddToken { new, first: false, actor: "root".to_owned() });
-    commands.push(Command::NoteTokenUse { token: "t1".parse().expect("an id"), hour: 495_900 });
-    let cancelled = "o2".parse().expect("an id");
+    commands.push(Command::NoteTokenUse { token: "t1".parse().expect("the ID is valid"), hour: 495_900 });
+    let cancelled = "o2".parse().expect("the ID is valid");
     commands.push(Command::CancelOrder { order: cancelled, reason: "no appetite".to_owned() });
     let mut kitchen = Kitchen::default();
     for (index, command) in (1..).zip(commands) {
@@ -66,27 +68,27 @@ static KITCHEN: LazyLock<Vec<Row>> = LazyLock::new(|| {
     kitchen.rows()
 });
 
-fn part(of: fn(&Row) -> &Vec<u8>) -> Vec<Vec<u8>> {
+fn column(of: fn(&Row) -> &Vec<u8>) -> Vec<Vec<u8>> {
     KITCHEN.iter().map(|row| of(row).clone()).collect()
 }
 
 #[test]
-fn the_corpus_has_rows_of_many_tables() {
+fn corpus_contains_rows_from_many_tables() {
     let tables: std::collections::BTreeSet<u8> = KITCHEN.iter().map(|(key, _)| key[0]).collect();
     for table in b"mrpoadxt" {
-        assert!(tables.contains(table), "no row of table {}: {tables:?}", char::from(*table));
+        assert!(tables.contains(table), "there is no row in table {}: {tables:?}", char::from(*table));
     }
-    assert_eq!(Kitchen::from_rows(KITCHEN.clone()).expect("they are its own").rows(), *KITCHEN);
+    assert_eq!(Kitchen::from_rows(KITCHEN.clone()).expect("the rows are valid").rows(), *KITCHEN);
 }
 
 proptest! {
     #![proptest_config(cases(1_500))]
 
     #[test]
-    fn a_damaged_row_is_named_or_read(
+    fn loading_damaged_row_never_panics(
         at in any::<Index>(),
-        key in prop::option::weighted(0.3, mutated(part(|row| &row.0))),
-        value in prop::option::weighted(0.9, mutated(part(|row| &row.1))),
+        key in prop::option::weighted(0.3, mutated(column(|row| &row.0))),
+        value in prop::option::weighted(0.9, mutated(column(|row| &row.1))),
     ) {
         let mut rows = KITCHEN.clone();
         let row = at.get_mut(&mut rows);

@@ -1,4 +1,4 @@
-//! The kitchens, the backend, the clients, and what is done to them.
+//! Runs kitchens and their backend, places orders, and injects faults.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,34 +14,33 @@ use tokio_util::sync::CancellationToken;
 use crate::link::Link;
 use crate::verdict::Verdict;
 
-/// How long orders may take to end once nothing is broken any more.
+/// Time limit for closing all orders after the last fault.
 const PATIENCE: Duration = Duration::from_secs(600);
 
-/// What a fleet is like.
+/// Options for a fleet.
 pub struct Plan {
     pub kitchens: usize,
     pub speed: u64,
-    /// The backend comes to the kitchens, not they to it.
+    /// Whether the backend polls the kitchens. Otherwise the kitchens connect to the backend.
     pub polled: bool,
-    /// Assignment leases of five seconds, so that a test sees one end.
+    /// Whether assignment leases last only 5 s, so that they expire during a test.
     pub short_leases: bool,
 }
 
 impl Plan {
-    /// So many kitchens, as fast as this machine can follow.
+    /// Returns options for the given number of kitchens, with the highest speed that a small machine can sustain.
     pub fn of(kitchens: usize) -> Self {
         Self { kitchens, speed: 60, polled: false, short_leases: false }
     }
 }
 
-/// The backend's side of short leases; `tie` has the kitchens'.
+/// Backend settings for short leases. `backend_config` contains the matching settings for the kitchens.
 const SHORT_LEASES: [(&str, &str); 3] = [
     ("BRIGADE_BACKEND_LEASE_MS", "5000"),
     ("BRIGADE_BACKEND_MARGIN_MS", "1000"),
     ("BRIGADE_BACKEND_UNREACHABLE_MS", "2000"),
 ];
 
-/// One kitchen.
 pub struct Kitchen {
     pub name: String,
     pub site: Site,
@@ -49,50 +48,51 @@ pub struct Kitchen {
     processes: Processes,
 }
 
-/// All of it.
+/// A backend with its kitchens.
 pub struct Fleet {
     pub backend: Backend,
     pub kitchens: Vec<Kitchen>,
-    /// From each kitchen to the backend.
+    /// Links from each kitchen to the backend.
     pub links: Vec<Link>,
     placed: Vec<Placed>,
     menu: Vec<String>,
-    broken: BTreeMap<&'static str, usize>,
+    faults: BTreeMap<&'static str, usize>,
     backend_is_dead_until: Option<Instant>,
     _dir: TempDir,
 }
 
-/// How a kitchen is tied to the backend.
-async fn tie(plan: &Plan, backend: &Backend, kitchen: &str, link: &Link) -> BackendConfig {
+/// Returns the settings with which a kitchen connects to the backend.
+async fn backend_config(plan: &Plan, backend: &Backend, kitchen: &str, link: &Link) -> BackendConfig {
     if plan.polled {
         return BackendConfig::poll();
     }
-    let tied = backend.register(kitchen).await.expect("the kitchen is registered");
-    let tied = BackendConfig { urls: vec![link.url.clone()], ..tied };
+    let config = backend.register(kitchen).await.expect("the kitchen can be registered");
+    let config = BackendConfig { urls: vec![link.url.clone()], ..config };
     match plan.short_leases {
-        true => BackendConfig { wait_ms: 500, lease_margin_ms: 1_000, ..tied },
-        false => tied,
+        true => BackendConfig { wait_ms: 500, lease_margin_ms: 1_000, ..config },
+        false => config,
     }
 }
 
 impl Fleet {
-    /// Starts everything and waits until all kitchens are open and the backend knows what they make.
+    /// Starts the backend and the kitchens, and waits until all kitchens are open and have reported their menus to the backend.
     pub async fn open(plan: Plan) -> Self {
         processes::use_program(env!("CARGO_BIN_EXE_brigade").into());
-        let dir = tempfile::Builder::new().prefix("brigade-fleet-").tempdir().expect("a folder");
+        let dir =
+            tempfile::Builder::new().prefix("brigade-fleet-").tempdir().expect("a temporary directory can be created");
         let settings = if plan.short_leases { &SHORT_LEASES[..] } else { &[] };
-        let backend = Backend::start_with(dir.path(), settings).await.expect("the backend starts");
+        let backend = Backend::start_with(dir.path(), settings).await.expect("the backend can be started");
         let (mut kitchens, mut links) = (Vec::new(), Vec::new());
         for n in 1..=plan.kitchens {
             let name = format!("kitchen{n}");
             let link = Link::to(backend.url()).await;
-            let tied = tie(&plan, &backend, &name, &link).await;
+            let config = backend_config(&plan, &backend, &name, &link).await;
             links.push(link);
-            let (keep, tied) = (Some(dir.path().join(&name)), Some(tied));
+            let (keep, config) = (Some(dir.path().join(&name)), Some(config));
             let (speed, name, closed) = (plan.speed, name.clone(), plan.polled);
-            let site = SitePlan { speed, keep, name: name.clone(), backend: tied, closed, ..SitePlan::default() };
-            let site = Site::lay_out(&site).expect("files are written");
-            let processes = Processes::start(&site).expect("processes start");
+            let site = SitePlan { speed, keep, name: name.clone(), backend: config, closed, ..SitePlan::default() };
+            let site = Site::lay_out(&site).expect("the kitchen's files can be written");
+            let processes = Processes::start(&site).expect("the kitchen can be started");
             let client = site.client();
             kitchens.push(Kitchen { name, site, client, processes });
         }
@@ -101,22 +101,22 @@ impl Fleet {
             let open = wait_until_open(&kitchen.client, &kitchen.site, &mut kitchen.processes, &stop).await;
             open.expect("the kitchen opens");
             if plan.polled {
-                // A closed kitchen: the backend comes with a token of its own, which may exchange and no more.
-                let token = kitchen.client.add_token("main-backend", "backend").await.expect("a token is added");
+                // Polled kitchens require tokens. The backend gets its own token, with the role `backend`.
+                let token = kitchen.client.add_token("main-backend", "backend").await.expect("a token can be added");
                 let registered = backend.register_polled(&kitchen.name, &kitchen.site.apis(), &token).await;
-                registered.expect("the kitchen is registered");
+                registered.expect("the kitchen can be registered");
             }
         }
-        let (placed, broken) = (Vec::new(), BTreeMap::new());
+        let (placed, faults) = (Vec::new(), BTreeMap::new());
         let mut fleet =
-            Self { backend, kitchens, links, placed, menu: Vec::new(), broken, backend_is_dead_until: None, _dir: dir };
-        fleet.until_the_backend_knows_all().await;
-        fleet.menu = fleet.backend.menu().await.expect("the kitchens told what they make");
+            Self { backend, kitchens, links, placed, menu: Vec::new(), faults, backend_is_dead_until: None, _dir: dir };
+        fleet.wait_for_quotes().await;
+        fleet.menu = fleet.backend.menu().await.expect("the backend has a menu");
         fleet
     }
 
-    /// Until every kitchen has told what it makes, and when: before, the backend gives it nothing.
-    async fn until_the_backend_knows_all(&self) {
+    /// Waits until every kitchen has reported its quotes. The backend assigns orders only to kitchens with quotes.
+    async fn wait_for_quotes(&self) {
         let limit = Instant::now() + PATIENCE;
         for kitchen in &self.kitchens {
             let quotes = async || {
@@ -124,22 +124,22 @@ impl Fleet {
                 shown["report"]["quotes"].as_object().is_some_and(|quotes| !quotes.is_empty())
             };
             while !quotes().await {
-                assert!(Instant::now() < limit, "{} told the backend nothing", kitchen.name);
+                assert!(Instant::now() < limit, "{} has not reported its quotes to the backend", kitchen.name);
                 sleep(Duration::from_millis(50)).await;
             }
         }
     }
 
-    /// So many orders from so many clients at once; each repeats itself until it is accepted.
+    /// Places orders from several clients at the same time. Each client retries until its order is accepted.
     pub async fn order(&mut self, orders: usize, clients: usize) {
         let first = self.placed.len();
         let new: Vec<Placed> = (first..first + orders).map(|n| self.nth(n)).collect();
         for batch in new.chunks(clients) {
             let placed = futures::future::join_all(batch.iter().map(|order| self.backend.place(order))).await;
             for accepted in placed {
-                accepted.expect("an order is accepted in the end");
+                accepted.expect("the order is accepted");
             }
-            self.look_after().await;
+            self.restart_killed_processes().await;
         }
         self.placed.extend(new);
     }
@@ -149,88 +149,88 @@ impl Fleet {
         Placed { id: format!("f{n}"), items: items.collect() }
     }
 
-    /// An order placed at a kitchen itself, until it is ready.
+    /// Places an order directly with a kitchen, and waits until the order is READY.
     pub async fn order_locally(&mut self, kitchen: usize, id: &str) {
         let order = Placed { id: id.to_owned(), items: vec![self.menu[0].clone()] };
-        self.kitchens[kitchen].client.place(&order).await.expect("the kitchen takes local orders");
+        self.kitchens[kitchen].client.place(&order).await.expect("the kitchen accepts local orders");
         let limit = Instant::now() + PATIENCE;
         while self.kitchens[kitchen].client.status_of(id).await.is_none_or(|status| status != "READY") {
-            assert!(Instant::now() < limit, "the local order is not ready");
-            self.pass(Duration::from_millis(100)).await;
+            assert!(Instant::now() < limit, "timed out waiting for the local order to be ready");
+            self.run_for(Duration::from_millis(100)).await;
         }
     }
 
-    /// Waits until an order was given to a second kitchen.
-    pub async fn until_one_has_moved(&mut self) {
+    /// Waits until an order has been assigned a second time.
+    pub async fn wait_until_order_moved(&mut self) {
         let limit = Instant::now() + PATIENCE;
         loop {
             for order in &self.placed {
-                let shown = self.backend.order(&order.id).await.expect("the backend knows what it accepted");
+                let shown = self.backend.order(&order.id).await.expect("the backend has every accepted order");
                 if shown["assignment"].as_u64() > Some(1) {
                     return;
                 }
             }
-            assert!(Instant::now() < limit, "no order moved");
-            self.pass(Duration::from_millis(100)).await;
+            assert!(Instant::now() < limit, "timed out waiting for an order to be reassigned");
+            self.run_for(Duration::from_millis(100)).await;
         }
     }
 
-    /// The node in charge of a kitchen is killed; it comes back a second later.
+    /// Kills the node in charge of a kitchen. `restart_killed_processes` restarts it a second later.
     pub async fn kill_leader(&mut self, kitchen: usize) {
         let kitchen = &mut self.kitchens[kitchen];
         if let Some(leader) = kitchen.client.leader().await
-            && kitchen.processes.kill(leader).expect("it can be killed")
+            && kitchen.processes.kill(leader).expect("the process can be killed")
         {
-            *self.broken.entry("leaders killed").or_default() += 1;
+            *self.faults.entry("leaders killed").or_default() += 1;
         }
     }
 
-    /// One fault, by chance.
-    pub async fn break_something(&mut self, chance: &mut StdRng) {
-        let kitchen = chance.random_range(0..self.kitchens.len());
-        match chance.random_range(0..10) {
+    /// Injects a random fault.
+    pub async fn inject_fault(&mut self, rng: &mut StdRng) {
+        let kitchen = rng.random_range(0..self.kitchens.len());
+        match rng.random_range(0..10) {
             0..=4 => self.kill_leader(kitchen).await,
             5..=6 => {
-                self.kitchens[kitchen].processes.kill_all().expect("they can be killed");
-                *self.broken.entry("whole kitchens killed").or_default() += 1;
+                self.kitchens[kitchen].processes.kill_all().expect("the processes can be killed");
+                *self.faults.entry("whole kitchens killed").or_default() += 1;
             }
             7..=8 if self.backend_is_dead_until.is_none() => {
                 self.backend.kill().await;
-                let ms = chance.random_range(200..6_000);
+                let ms = rng.random_range(200..6_000);
                 self.backend_is_dead_until = Some(Instant::now() + Duration::from_millis(ms));
-                *self.broken.entry("backends killed").or_default() += 1;
-                // Clients repeat themselves meanwhile.
-                self.pass(Duration::from_millis(ms)).await;
+                *self.faults.entry("backends killed").or_default() += 1;
+                // Meanwhile, the backend stays down.
+                self.run_for(Duration::from_millis(ms)).await;
             }
             _ => {}
         }
     }
 
-    /// Time passes; what was killed comes back.
-    pub async fn pass(&mut self, span: Duration) {
+    /// Lets the fleet run for the given time. Meanwhile, restarts killed processes.
+    pub async fn run_for(&mut self, span: Duration) {
         let until = Instant::now() + span;
         while Instant::now() < until {
-            self.look_after().await;
+            self.restart_killed_processes().await;
             sleep(Duration::from_millis(50)).await;
         }
     }
 
-    async fn look_after(&mut self) {
+    async fn restart_killed_processes(&mut self) {
         for kitchen in &mut self.kitchens {
-            kitchen.processes.revive().expect("no process ends by itself");
+            kitchen.processes.revive().expect("no process has exited on its own");
         }
         if self.backend_is_dead_until.is_some_and(|at| Instant::now() >= at) {
-            self.backend.run().expect("the backend starts again");
+            self.backend.run().expect("the backend can be restarted");
             self.backend_is_dead_until = None;
         }
     }
 
-    /// Waits for every order's end.
-    pub async fn until_all_have_ended(&mut self) {
+    /// Waits until every order is closed.
+    pub async fn wait_until_all_closed(&mut self) {
         let limit = Instant::now() + PATIENCE;
         let mut open: Vec<String> = self.placed.iter().map(|o| o.id.clone()).collect();
         while !open.is_empty() {
-            self.pass(Duration::from_millis(200)).await;
+            self.run_for(Duration::from_millis(200)).await;
             let mut still = Vec::new();
             for id in open {
                 let ended = self.backend.order(&id).await.is_ok_and(|o| o["classic_status"] == "completed");
@@ -242,14 +242,17 @@ impl Fleet {
             if Instant::now() > limit {
                 let first = &open[0];
                 let (order, history) = (self.backend.order(first).await, self.backend.history(first).await);
-                panic!("{} orders never ended; {first} is {order:?}\n{history:#?}", open.len());
+                panic!(
+                    "timed out: {} orders are still open. The first one is {first}: {order:?}\n{history:#?}",
+                    open.len()
+                );
             }
         }
     }
 
-    /// Judges, and ends all processes.
+    /// Checks the results, and stops all processes.
     pub async fn close(mut self) -> Verdict {
-        let verdict = Verdict::of(&self.backend, &self.kitchens, &self.placed, self.broken.clone()).await;
+        let verdict = Verdict::of(&self.backend, &self.kitchens, &self.placed, self.faults.clone()).await;
         for kitchen in &mut self.kitchens {
             kitchen.processes.stop().await;
         }

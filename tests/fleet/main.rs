@@ -1,7 +1,8 @@
-//! Several kitchens of real processes behind a real backend, in which controllers, whole kitchens and the backend are killed while orders come in.
+//! Tests several kitchens and their main backend, using real processes. Controllers, whole kitchens and the backend are killed while clients
+//! place orders.
 //!
-//! What is checked comes from outside: clients know what was accepted, the backend's history knows who was to make it, and the devices' own records
-//! know what was packed where. Every order ends once, and every pizza is packed in exactly one kitchen.
+//! Every order must be closed once, and every pizza must be packed in exactly one kitchen. The checks don't rely on the controllers: clients
+//! record the accepted orders, the backend's history shows the assignments, and the devices' own records show where each pizza was packed.
 
 mod fleet;
 mod link;
@@ -16,69 +17,69 @@ use fleet::{Fleet, Plan};
 
 fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
     let text = std::env::var(name).ok().filter(|text| !text.is_empty())?;
-    Some(text.parse().unwrap_or_else(|_| panic!("{name}={text} is no number")))
+    Some(text.parse().unwrap_or_else(|_| panic!("{name}={text} is not a valid value")))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backend_and_a_leader_that_are_killed_cost_no_order_and_double_none() {
-    dinner(false).await;
+async fn no_orders_are_lost_after_killing_backend_and_leader() {
+    run_with_kills(false).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_holds_when_the_backend_polls_the_kitchens() {
-    dinner(true).await;
+async fn no_orders_are_lost_or_repeated_after_killing_polling_backend() {
+    run_with_kills(true).await;
 }
 
-/// One fleet at a time: each is a dozen processes or more.
+/// Ensures that only one fleet runs at a time, because each has at least a dozen processes.
 static ONE_FLEET: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
-async fn dinner(polled: bool) {
+async fn run_with_kills(polled: bool) {
     let _alone = ONE_FLEET.lock().await;
     let mut fleet = Fleet::open(Plan { polled, ..Plan::of(2) }).await;
     fleet.order(8, 4).await;
     fleet.backend.kill().await;
     fleet.kill_leader(0).await;
-    // The kitchens go on meanwhile, and take what is ordered there.
+    // While the backend is down, the kitchens must still accept local orders.
     fleet.order_locally(1, "local").await;
-    fleet.backend.run().expect("it starts again");
+    fleet.backend.run().expect("the backend can be restarted");
     fleet.order(8, 4).await;
-    fleet.until_all_have_ended().await;
+    fleet.wait_until_all_closed().await;
     fleet.close().await.assert_sound(16);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_kitchen_that_is_cut_off_has_not_begun_is_made_by_another_one_and_only_there() {
+async fn waiting_orders_of_disconnected_kitchen_are_made_once_by_other_kitchen() {
     let _alone = ONE_FLEET.lock().await;
     let mut fleet = Fleet::open(Plan { short_leases: true, ..Plan::of(2) }).await;
     fleet.order(24, 8).await;
     fleet.links[0].cut();
-    fleet.until_one_has_moved().await;
-    fleet.links[0].mend();
-    fleet.until_all_have_ended().await;
+    fleet.wait_until_order_moved().await;
+    fleet.links[0].repair();
+    fleet.wait_until_all_closed().await;
     let verdict = fleet.close().await;
     verdict.assert_sound(24);
     assert!(verdict.moved > 0 && verdict.by_kitchen.len() == 2, "{verdict}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "make fleet runs it"]
-async fn orders_from_many_clients_end_once_whatever_is_killed() {
+#[ignore = "takes minutes; `make fleet` runs it"]
+async fn orders_are_closed_once_despite_random_kills() {
     let seed: u64 = setting("FLEET_SEED").unwrap_or_else(rand::random);
     let orders: usize = setting("FLEET_ORDERS").unwrap_or(500);
     let polled = setting("FLEET_POLLED").unwrap_or(false);
-    println!("It is replayed by: make fleet ORDERS={orders} SEED={seed} POLLED={polled}");
-    let mut chance = StdRng::seed_from_u64(seed);
+    println!("To repeat this run: make fleet ORDERS={orders} SEED={seed} POLLED={polled}");
+    let mut rng = StdRng::seed_from_u64(seed);
     let mut fleet = Fleet::open(Plan { polled, ..Plan::of(3) }).await;
     let per_round = 20.min(orders);
     for _ in 0..orders.div_ceil(per_round) {
         fleet.order(per_round, 8).await;
-        fleet.break_something(&mut chance).await;
-        let ms = chance.random_range(500..4_000);
-        fleet.pass(Duration::from_millis(ms)).await;
+        fleet.inject_fault(&mut rng).await;
+        let ms = rng.random_range(500..4_000);
+        fleet.run_for(Duration::from_millis(ms)).await;
     }
-    fleet.until_all_have_ended().await;
+    fleet.wait_until_all_closed().await;
     let verdict = fleet.close().await;
     println!("{verdict}");
     verdict.assert_sound(orders.div_ceil(per_round) * per_round);
-    verdict.assert_something_was_proved();
+    verdict.assert_every_fault_occurred();
 }

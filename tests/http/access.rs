@@ -1,8 +1,9 @@
-//! Tokens over HTTP: shown once, good on every replica, good no longer once ended or revoked; the first one; limits; who did what.
+//! Tests API tokens: a token is shown only once, and every replica accepts it until it expires or is revoked. Also tests the first admin
+//! token, rate limits, and the actor's name.
 
 use std::time::Duration;
 
-use brigade::http::access::{Options, found, hash};
+use brigade::http::access::{Options, ensure_admin_token, hash};
 use brigade::kitchen::Role;
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::{Value, json};
@@ -13,7 +14,7 @@ use crate::support::{Answer, Kitchen, client, send, wait_for};
 
 const ADMIN: &str = "an-admins-token-of-the-configuration";
 
-/// One request with a token.
+/// Sends a request with a token.
 async fn ask(kitchen: &Kitchen, node: u64, token: &str, method: Method, path: &str, body: Option<Value>) -> Answer {
     let request = client().request(method, kitchen.url(node, path)).bearer_auth(token);
     send(if let Some(body) = body { request.json(&body) } else { request }).await
@@ -28,17 +29,17 @@ fn adding(kitchen: &Kitchen, node: u64, key: &str, body: &Value) -> RequestBuild
     request.header("idempotency-key", key).json(body)
 }
 
-/// Adds a token whose id is its name.
+/// Adds a token whose ID is its name. Returns the token.
 async fn add(kitchen: &Kitchen, node: u64, name: &str, role: Role, life_ms: Option<u64>) -> String {
     let mut body = json!({ "name": name, "role": role });
     if let Some(life_ms) = life_ms {
         body["life_ms"] = life_ms.into();
     }
     let added = send(adding(kitchen, node, name, &body)).await.expect(StatusCode::CREATED);
-    added["token"].as_str().expect("it is shown once").to_owned()
+    added["token"].as_str().expect("the response contains the token").to_owned()
 }
 
-/// Waits until a replica answers this token so.
+/// Waits until a replica returns `status` for requests with the given token.
 async fn until(kitchen: &Kitchen, node: u64, token: &str, status: StatusCode) -> Answer {
     let limit = tokio::time::Instant::now() + Duration::from_secs(30);
     loop {
@@ -46,13 +47,13 @@ async fn until(kitchen: &Kitchen, node: u64, token: &str, status: StatusCode) ->
         if answer.status == status {
             return answer;
         }
-        assert!(tokio::time::Instant::now() < limit, "node {node} answers {}", answer.status);
+        assert!(tokio::time::Instant::now() < limit, "timed out: node {node} responds with {}", answer.status);
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_token_is_shown_once_and_good_on_every_replica() {
+async fn new_token_is_valid_on_every_replica() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let follower = kitchen.follower().await;
     let body = json!({ "name": "ann", "role": "operator" });
@@ -79,7 +80,7 @@ async fn a_token_is_shown_once_and_good_on_every_replica() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_revoked_token_is_good_on_no_replica_and_its_streams_end() {
+async fn revoking_token_ends_its_event_streams() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let (leader, follower) = (kitchen.leader().await, kitchen.follower().await);
     let token = add(&kitchen, leader, "ann", Role::Viewer, None).await;
@@ -91,7 +92,7 @@ async fn a_revoked_token_is_good_on_no_replica_and_its_streams_end() {
     for node in [1, 2, 3] {
         until(&kitchen, node, &token, StatusCode::UNAUTHORIZED).await;
     }
-    // The entry that revoked it has an event: the stream wakes by it, and looks.
+    // The revocation is itself an event. It wakes up the stream, which then checks its token.
     let ended =
         tokio::time::timeout(Duration::from_secs(20), async { while stream.chunk().await.unwrap().is_some() {} });
     ended.await.expect("the stream ends");
@@ -99,7 +100,7 @@ async fn a_revoked_token_is_good_on_no_replica_and_its_streams_end() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn tokens_that_never_were_have_ended_or_were_revoked_get_one_answer() {
+async fn unknown_expired_and_revoked_tokens_get_identical_responses() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let ended = add(&kitchen, 1, "ended", Role::Viewer, Some(1_000)).await;
     let revoked = add(&kitchen, 1, "revoked", Role::Viewer, None).await;
@@ -119,7 +120,7 @@ async fn tokens_that_never_were_have_ended_or_were_revoked_get_one_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn tokens_survive_the_leader() {
+async fn tokens_survive_loss_of_leader() {
     let mut kitchen = Kitchen::with_access(3, closed()).await;
     let leader = kitchen.leader().await;
     let token = add(&kitchen, leader, "ann", Role::Operator, None).await;
@@ -131,7 +132,7 @@ async fn tokens_survive_the_leader() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_write_by_way_of_a_follower_is_judged_and_done_in_the_callers_name() {
+async fn forwarded_write_keeps_role_and_name_of_caller() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let follower = kitchen.follower().await;
     let (operator, viewer) =
@@ -145,7 +146,7 @@ async fn a_write_by_way_of_a_follower_is_judged_and_done_in_the_callers_name() {
     };
     drain(viewer).await.problem(403, "forbidden");
     drain(operator.clone()).await.expect(StatusCode::OK);
-    // The name of the token stands first, whatever is claimed.
+    // The recorded actor always starts with the token's name, whatever name the caller claims.
     for (claimed, id) in [("ann", "a"), ("admin", "b")] {
         ask(kitchen, follower, ADMIN, Method::POST, "/v1/kitchen/undrain", Some(json!({})))
             .await
@@ -165,7 +166,7 @@ async fn a_write_by_way_of_a_follower_is_judged_and_done_in_the_callers_name() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_last_admins_token_stays_where_the_configuration_holds_none() {
+async fn last_admin_token_cannot_be_revoked() {
     let kitchen = Kitchen::with_access(1, Options { admin: None, ..closed() }).await;
     let dir = tempfile::tempdir().unwrap();
     let token = first_token(&kitchen, dir.path()).await;
@@ -179,58 +180,58 @@ async fn the_last_admins_token_stays_where_the_configuration_holds_none() {
     get(&kitchen, 1, &token, "/v1/access").await.problem(401, "unauthenticated");
 }
 
-/// Has node 1 draw the first token into this directory.
+/// Makes node 1 create the first admin token and store it in the given directory. Returns the token.
 async fn first_token(kitchen: &Kitchen, dir: &std::path::Path) -> String {
     let options = Options { first_token_dir: Some(dir.to_owned()), ..Options::default() };
-    let founding = found(kitchen.members[&1].node.clone(), options, CancellationToken::new());
-    tokio::time::timeout(Duration::from_secs(30), founding).await.expect("it is added");
+    let founding = ensure_admin_token(kitchen.members[&1].node.clone(), options, CancellationToken::new());
+    tokio::time::timeout(Duration::from_secs(30), founding).await.expect("the first token is created in time");
     std::fs::read_to_string(dir.join("admin-token")).unwrap().trim().to_owned()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_replicas_draw_one_first_token_and_leave_one_file() {
+async fn three_replicas_create_exactly_one_first_token() {
     let kitchen = Kitchen::with_access(3, Options { admin: None, ..closed() }).await;
     let dir = tempfile::tempdir().unwrap();
     let at = |node: u64| dir.path().join(node.to_string());
     let mut founding = Vec::new();
     for (id, member) in &kitchen.members {
         std::fs::create_dir(at(*id)).unwrap();
-        // As a crash between writing and proposing would leave it.
-        std::fs::write(at(*id).join("admin-token"), "brigade_of-a-former-life\n").unwrap();
+        // Simulate a crash after the file was written, but before the token was added.
+        std::fs::write(at(*id).join("admin-token"), "brigade_from-before-the-crash\n").unwrap();
         let options = Options { first_token_dir: Some(at(*id)), ..Options::default() };
-        founding.push(tokio::spawn(found(member.node.clone(), options, CancellationToken::new())));
+        founding.push(tokio::spawn(ensure_admin_token(member.node.clone(), options, CancellationToken::new())));
     }
     for task in founding {
-        tokio::time::timeout(Duration::from_secs(30), task).await.expect("it ends").unwrap();
+        tokio::time::timeout(Duration::from_secs(30), task).await.expect("the task ends in time").unwrap();
     }
     let files: Vec<String> =
         [1, 2, 3].into_iter().filter_map(|id| std::fs::read_to_string(at(id).join("admin-token")).ok()).collect();
-    assert_eq!(files.len(), 1, "{} files", files.len());
+    assert_eq!(files.len(), 1, "exactly one replica keeps its token file");
     let token = files[0].trim();
     for node in [1, 2, 3] {
         until(&kitchen, node, token, StatusCode::OK).await;
     }
-    get(&kitchen, 1, "brigade_of-a-former-life", "/v1/access").await.problem(401, "unauthenticated");
+    get(&kitchen, 1, "brigade_from-before-the-crash", "/v1/access").await.problem(401, "unauthenticated");
     let listed = get(&kitchen, 1, token, "/v1/tokens").await.expect(StatusCode::OK);
     assert_eq!(listed["items"].as_array().unwrap().len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_last_use_is_kept_to_the_hour_whichever_replica_was_asked() {
+async fn last_use_of_token_is_recorded_at_most_once_per_hour() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let follower = kitchen.follower().await;
     let token = add(&kitchen, follower, "ann", Role::Viewer, None).await;
     let log = |kitchen: &Kitchen| kitchen.members.values().map(|m| m.node.applied_index()).max().unwrap();
     until(&kitchen, follower, &token, StatusCode::OK).await;
     let used = || kitchen.members[&follower].node.with_kitchen(|k| k.tokens().next().and_then(|t| t.used_hour));
-    let hour = wait_for("the use is noted", used).await;
+    let hour = wait_for("the use of the token to be recorded", used).await;
     let noted = log(&kitchen);
     for _ in 0..50 {
         for node in [1, 2, 3] {
             get(&kitchen, node, &token, "/v1/access").await.expect(StatusCode::OK);
         }
     }
-    assert!(log(&kitchen) <= noted + 1, "one entry for each token and hour");
+    assert!(log(&kitchen) <= noted + 1, "using the token must add at most one more log entry");
     let listed = get(&kitchen, 1, ADMIN, "/v1/tokens").await.expect(StatusCode::OK);
     let shown = brigade::web::rfc3339(hour * 3_600_000);
     assert_eq!(listed["items"][0]["last_used"], shown);
@@ -238,7 +239,7 @@ async fn the_last_use_is_kept_to_the_hour_whichever_replica_was_asked() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_asks_too_often_waits_and_nobody_else_does() {
+async fn rate_limit_applies_to_each_token_separately() {
     let kitchen = Kitchen::with_access(1, Options { requests_per_s: 5, failures_per_min: 10, ..closed() }).await;
     let quick = add(&kitchen, 1, "quick", Role::Viewer, None).await;
     let calm = add(&kitchen, 1, "calm", Role::Viewer, None).await;
@@ -250,7 +251,7 @@ async fn who_asks_too_often_waits_and_nobody_else_does() {
             break;
         }
     }
-    let limited = limited.expect("a limit");
+    let limited = limited.expect("a request is refused because of the limit");
     assert!(limited.header("retry-after").parse::<u32>().unwrap() >= 1);
     limited.problem(429, "too-many-requests");
     get(&kitchen, 1, &calm, "/v1/access").await.expect(StatusCode::OK);
@@ -259,16 +260,16 @@ async fn who_asks_too_often_waits_and_nobody_else_does() {
         failed.push(get(&kitchen, 1, "brigade_nobodys", "/v1/access").await.status.as_u16());
     }
     assert_eq!((failed[0], failed[9], failed[11]), (401, 401, 429), "{failed:?}");
-    // Who comes with a good token from the same address is not held up by another's failures.
+    // Failed attempts must not block a valid token that is used from the same address.
     get(&kitchen, 1, &calm, "/v1/access").await.expect(StatusCode::OK);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_and_a_backend_never_come_near_the_usual_limit() {
+async fn default_rate_limit_allows_fast_polling() {
     let kitchen = Kitchen::with_access(1, Options { failures_per_min: 60, ..closed() }).await;
     let token = add(&kitchen, 1, "screens", Role::Viewer, None).await;
     let http = client();
-    // As fast as this machine can: more than any screen does.
+    // Send requests as fast as possible, which is faster than the page does.
     for _ in 0..1_500 {
         let answer =
             http.get(kitchen.url(1, "/v1/devices?consistency=stale")).bearer_auth(&token).send().await.unwrap();
@@ -277,15 +278,19 @@ async fn a_page_and_a_backend_never_come_near_the_usual_limit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_of_another_member_may_send_its_token() {
+async fn cors_allows_page_served_by_another_replica_to_send_token() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let origin = kitchen.url(2, "");
     let asks = client().request(Method::OPTIONS, kitchen.url(1, "/v1/kitchen/drain")).header("origin", &origin);
     let asks = asks.header("access-control-request-method", "POST");
     let allowed = send(asks.header("access-control-request-headers", "authorization,content-type")).await;
-    assert_eq!(allowed.status, StatusCode::NO_CONTENT, "a browser asks before it has anything to show");
+    assert_eq!(
+        allowed.status,
+        StatusCode::NO_CONTENT,
+        "a preflight request has no token, and must be accepted without one"
+    );
     assert!(allowed.header("access-control-allow-headers").contains("authorization"));
-    // Without one it must be able to read why.
+    // The page must be able to read the response even if the token is missing.
     let refused = send(client().get(kitchen.url(1, "/v1/kitchen")).header("origin", &origin)).await;
     assert_eq!(refused.header("access-control-allow-origin"), origin);
     refused.problem(401, "unauthenticated");

@@ -1,4 +1,4 @@
-//! The audit log: every request that changes something, or was to, leaves a record; nothing else does, and no secret is in it.
+//! Tests the audit log: every attempt to change something must be recorded, reads must not be recorded, and no record may contain a secret.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use tower::ServiceExt;
 use crate::doors::{ADMIN, closed};
 use crate::support::{Kitchen, ask, sources};
 
-/// What each route is sent; `{}` where nothing is here.
+/// Returns a valid request body for a route.
 pub fn body(method: &str, path: &str, settings: &Value) -> Value {
     match path {
         "/v1/orders" | "/v1/orders/{id}" if method != "DELETE" => json!({ "items": ["margherita"] }),
@@ -30,7 +30,7 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
         "/v1/pizzas/{id}/remake" => json!({ "actor": "ann", "reason": "seen" }),
         "/v1/incidents/{id}/decision" => json!({ "decision": "good", "actor": "ann", "reason": "seen" }),
         "/v1/tokens" => json!({ "name": "ann", "role": "viewer" }),
-        // One that is a member, elsewhere: it is refused at once.
+        // Node 1 is already a member, at another address, so the request is refused immediately.
         "/v1/cluster/join" => json!({ "node": 1, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
         "/v1/cluster/maintenance" => json!({ "node": 1, "on": false }),
         "/v1/cluster/leave" => json!({ "node": 99 }),
@@ -39,7 +39,7 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
     }
 }
 
-/// The id that stands in a path: a pizza's has a form of its own.
+/// Returns a valid ID for a path. Pizza IDs have a different format.
 pub fn id_in(path: &str) -> &'static str {
     if path.starts_with("/v1/pizzas/") { "7.0.0" } else { "7" }
 }
@@ -48,7 +48,7 @@ async fn call(router: &Router, method: &str, path: &str, body: Option<Value>) ->
     call_as(router, ADMIN, method, path, body).await
 }
 
-/// What is answered to whoever has this token.
+/// Sends a request with the given token. Returns the JSON body of the response.
 pub async fn call_as(router: &Router, token: &str, method: &str, path: &str, body: Option<Value>) -> Value {
     let request = Request::builder().method(method).uri(path.replace("{id}", id_in(path)));
     let request = request.header(AUTHORIZATION, format!("Bearer {token}")).header("idempotency-key", "7");
@@ -60,7 +60,7 @@ pub async fn call_as(router: &Router, token: &str, method: &str, path: &str, bod
     serde_json::from_slice(&bytes).unwrap_or(Value::Null)
 }
 
-/// The operation of each method and path, as the description names it.
+/// Returns the operation ID for each method and path, from the API's description.
 async fn operations(router: &Router) -> BTreeMap<(String, String), String> {
     let description = call(router, "GET", "/openapi.json", None).await;
     let mut operations = BTreeMap::new();
@@ -74,7 +74,7 @@ async fn operations(router: &Router) -> BTreeMap<(String, String), String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_route_that_changes_something_leaves_a_record_and_no_other_does() {
+async fn only_attempted_changes_are_recorded() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let stop = CancellationToken::new();
     stop.cancel();
@@ -89,15 +89,15 @@ async fn every_route_that_changes_something_leaves_a_record_and_no_other_does() 
         let page = call(&router, "GET", "/v1/audit", None).await;
         let new: Vec<&Value> =
             page["items"].as_array().unwrap().iter().take_while(|r| r["number"].as_u64() > Some(known)).collect();
-        // What the backend says leaves a record for each order that it gives, and here it gives none.
+        // An exchange with the backend is recorded only if it assigns orders, which this one does not.
         let is_read = method == "GET" || ["/v1/quotes", "/v1/backend/exchange"].contains(&path);
         assert_eq!(new.is_empty(), is_read, "{method} {path}: {new:?} for {answer}");
         let Some(first) = new.last() else { continue };
         let operation = match &*operations[&(method.to_owned(), path.to_owned())] {
-            // Two ways to ask for the same.
+            // Some actions have two routes.
             "place_order_by_key" => "place_order".to_owned(),
             "withdraw_order" => "cancel_order".to_owned(),
-            // One that joins, and one that leaves.
+            // These operations are recorded under the name of another action.
             "set_maintenance" => "transfer_leadership".to_owned(),
             "replace_replica" => "join_cluster".to_owned(),
             name => name.to_owned(),
@@ -105,7 +105,8 @@ async fn every_route_that_changes_something_leaves_a_record_and_no_other_does() 
         assert_eq!(first["action"], operation, "{method} {path}");
         let object = path.trim_start_matches("/v1/").replace("{id}", id_in(path));
         let named = first["object"].as_str().unwrap();
-        // A new thing's id is not in the path, and what is done to the kitchen or the cluster is about all of it.
+        // If the action creates an object, the record also contains the new ID, which is not in the path. For actions on the kitchen or the
+        // cluster, it contains only the first part of the path.
         assert!(object.starts_with(named) || named.starts_with(&object), "{method} {path}: {first}");
         let decides = path.ends_with("/decision") || path.ends_with("/remake");
         let (actor, reason) = if decides { ("admin: ann", "seen") } else { ("admin: jürgen", "a walk") };
@@ -114,7 +115,7 @@ async fn every_route_that_changes_something_leaves_a_record_and_no_other_does() 
         known = new[0]["number"].as_u64().unwrap();
         changes += 1;
     }
-    assert!(changes >= 24, "{changes}: is this test blind?");
+    assert!(changes >= 24, "only {changes} requests were recorded");
     let all = call(&router, "GET", "/v1/audit?limit=500", None).await.to_string();
     assert_eq!(secrets.len(), 2);
     assert!(!secrets.iter().any(|secret| all.contains(secret)));
@@ -126,7 +127,7 @@ async fn audit(kitchen: &Kitchen, query: &str) -> Vec<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_record_says_what_came_of_it_and_what_changed() {
+async fn record_contains_outcome_and_changed_values() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("a").await;
     kitchen.put("/v1/orders/a", json!({ "items": ["margherita"] })).await.expect(StatusCode::OK);
@@ -144,11 +145,15 @@ async fn a_record_says_what_came_of_it_and_what_changed() {
     assert_eq!(of("detail"), ["margherita", "margherita", "nothing", &change, "zone line-2"]);
     assert!(records[2]["refusal"].as_str().unwrap().contains("not on the menu"), "{}", records[2]);
     assert_eq!((&records[0]["actor"], &records[0]["reason"]), (&"ann".into(), &"smoke".into()));
-    assert_eq!((&records[0]["role"], &records[1]["actor"]), (&Value::Null, &"api".into()), "nobody vouches for ann");
+    assert_eq!(
+        (&records[0]["role"], &records[1]["actor"]),
+        (&Value::Null, &"api".into()),
+        "without a token, the caller has no role, and its name is not verified"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn records_are_found_by_who_what_and_when_page_by_page() {
+async fn records_can_be_filtered_and_paged() {
     let kitchen = Kitchen::without_menu(1).await;
     for n in 0..7 {
         let actor = if n % 2 == 0 { "ann" } else { "bob: the cook" };
@@ -156,7 +161,7 @@ async fn records_are_found_by_who_what_and_when_page_by_page() {
     }
     kitchen.post("/v1/kitchen/drain", json!({ "actor": "ann" })).await.expect(StatusCode::OK);
     assert_eq!(audit(&kitchen, "?actor=ann").await.len(), 5);
-    assert_eq!(audit(&kitchen, "?actor=bob").await.len(), 3, "by the name before the colon");
+    assert_eq!(audit(&kitchen, "?actor=bob").await.len(), 3, "the name before the colon must be sufficient");
     assert_eq!(audit(&kitchen, "?actor=bob:%20the%20cook&outcome=done").await.len(), 3);
     assert_eq!(audit(&kitchen, "?action=drain_kitchen&object=kitchen").await.len(), 1);
     assert_eq!(audit(&kitchen, "?outcome=refused").await.len(), 0);
@@ -176,7 +181,7 @@ async fn records_are_found_by_who_what_and_when_page_by_page() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn records_outlive_the_leader_that_wrote_them() {
+async fn records_survive_loss_of_leader() {
     let mut kitchen = Kitchen::without_menu(3).await;
     let (leader, follower) = (kitchen.leader().await, kitchen.follower().await);
     let held = json!({ "actor": "ann", "reason": "smoke" });

@@ -1,4 +1,5 @@
-//! Three replicas: writes find the leader, reads need a majority, streams move on.
+//! Tests the API of three replicas: writes are forwarded to the leader, reads require a majority, and event streams can continue at another
+//! replica.
 
 use reqwest::{Method, StatusCode};
 use serde_json::json;
@@ -7,7 +8,7 @@ use crate::events::Stream;
 use crate::support::{Kitchen, ask, wait_for};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_write_on_a_follower_is_done_by_the_leader_and_read_back_anywhere() {
+async fn write_to_follower_is_visible_on_every_replica() {
     let kitchen = Kitchen::open(3).await;
     let (leader, follower) = (kitchen.leader().await, kitchen.follower().await);
     let body = json!({ "items": ["margherita"] });
@@ -23,14 +24,14 @@ async fn a_write_on_a_follower_is_done_by_the_leader_and_read_back_anywhere() {
         let again = ask(Method::PUT, kitchen.url(id, "/v1/orders/a"), Some(body.clone())).await;
         assert_eq!(again.expect(StatusCode::OK)["number"], placed["number"]);
     }
-    // A refusal comes back as the leader said it.
+    // The follower must pass on the leader's refusal unchanged.
     let other = json!({ "items": ["funghi"] });
     ask(Method::PUT, kitchen.url(follower, "/v1/orders/a"), Some(other)).await.problem(422, "idempotency-key-reused");
     ask(Method::DELETE, kitchen.url(follower, "/v1/orders/a"), None).await.expect(StatusCode::OK);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_forwarded_write_is_not_forwarded_again() {
+async fn forwarded_write_is_not_forwarded_again() {
     let kitchen = Kitchen::open(3).await;
     let follower = kitchen.follower().await;
     let request = crate::support::client().put(kitchen.url(follower, "/v1/orders/a"));
@@ -41,7 +42,7 @@ async fn a_forwarded_write_is_not_forwarded_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn when_the_leader_is_gone_writes_wait_for_the_next_one() {
+async fn writes_and_event_streams_continue_after_loss_of_leader() {
     let mut kitchen = Kitchen::open(3).await;
     let leader = kitchen.leader().await;
     let follower = kitchen.follower().await;
@@ -51,7 +52,7 @@ async fn when_the_leader_is_gone_writes_wait_for_the_next_one() {
     drop(stream);
     kitchen.stop(leader).await;
     kitchen.leader().await;
-    // Whoever leads now: the write finds its way, and the stream goes on behind the last entry that was seen.
+    // The follower must forward the write to the new leader. The stream must continue after the last received entry.
     let follower = kitchen.follower().await;
     let placed =
         ask(Method::PUT, kitchen.url(follower, "/v1/orders/after"), Some(json!({ "items": ["funghi"] }))).await;
@@ -59,11 +60,11 @@ async fn when_the_leader_is_gone_writes_wait_for_the_next_one() {
     let mut stream = Stream::open(kitchen.url(follower, "/v1/events"), Some(seen.last().unwrap().0)).await;
     let rest = stream.until_accepted("after").await;
     assert!(rest[0].0 > seen.last().unwrap().0);
-    assert!(!rest.iter().any(|(_, entry)| crate::events::accepts(entry, "before")));
+    assert!(!rest.iter().any(|(_, entry)| crate::events::reports_acceptance(entry, "before")));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_nothing_is_written_and_only_stale_reads_are_answered() {
+async fn only_stale_reads_succeed_without_majority() {
     let mut kitchen = Kitchen::open(3).await;
     kitchen.order("a").await;
     let leader = kitchen.leader().await;
@@ -90,7 +91,7 @@ async fn without_a_majority_nothing_is_written_and_only_stale_reads_are_answered
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leadership_is_handed_over_on_request() {
+async fn leadership_is_transferred_on_request() {
     let kitchen = Kitchen::open(3).await;
     let (leader, follower) = (kitchen.leader().await, kitchen.follower().await);
     let url = kitchen.url(follower, "/v1/cluster/transfer");
@@ -106,7 +107,7 @@ async fn leadership_is_handed_over_on_request() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_leaves_on_request_and_no_number_is_given_twice() {
+async fn replica_can_leave_and_invalid_membership_changes_are_refused() {
     let kitchen = Kitchen::open(3).await;
     let (leader, follower) = (kitchen.leader().await, kitchen.follower().await);
     let join = |node: u64| json!({ "node": node, "peer": "127.0.0.1:9", "api": "127.0.0.1:9" });
@@ -122,14 +123,14 @@ async fn a_replica_leaves_on_request_and_no_number_is_given_twice() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_would_stop_the_kitchen_is_refused_and_says_who_is_missing() {
+async fn membership_change_that_risks_quorum_is_refused() {
     let mut kitchen = Kitchen::open(3).await;
     kitchen.order("a").await;
     let (leader, dead) = (kitchen.leader().await, kitchen.follower().await);
     let alive = (1..=3).find(|id| ![leader, dead].contains(id)).unwrap();
     kitchen.stop(dead).await;
     let at_leader = &kitchen.members[&leader].node;
-    wait_for("silence", || (at_leader.tolerates() == 0).then_some(())).await;
+    wait_for("the leader to notice the missing node", || (at_leader.tolerates() == 0).then_some(())).await;
     let ask_leader = |path: &str, body| ask(Method::POST, kitchen.url(leader, path), Some(body));
     let refused = ask_leader("/v1/cluster/leave", json!({ "node": alive })).await.problem(409, "quorum-at-risk");
     assert_eq!(refused["missing"], json!([dead]), "{refused}");
@@ -139,11 +140,11 @@ async fn what_would_stop_the_kitchen_is_refused_and_says_who_is_missing() {
     assert_eq!(cluster["tolerates"], 0);
     let members = cluster["members"].as_array().unwrap();
     assert!(members.iter().any(|m| m["node"] == 9 && m["role"] == "learner"), "{members:?}");
-    assert_eq!(members.len(), 4, "the dead one is a member until the new one has caught up: {members:?}");
+    assert_eq!(members.len(), 4, "the dead node must stay a member until the new one has caught up: {members:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_in_maintenance_hands_over_and_every_replica_says_so() {
+async fn node_in_maintenance_hands_over_leadership() {
     let kitchen = Kitchen::open(3).await;
     kitchen.order("a").await;
     let first = kitchen.leader().await;
@@ -153,15 +154,15 @@ async fn a_node_in_maintenance_hands_over_and_every_replica_says_so() {
     };
     set(9, true).await.problem(409, "members-unchanged");
     set(first, true).await.expect(StatusCode::OK);
-    // What a tenure's end does, and here nobody is in charge.
+    // Normally, a node hands over leadership at the end of its tenure. But in this test, no node is in charge.
     kitchen.members[&first].node.hand_back().await;
     let handed_over = || kitchen.members[&first].node.leader().is_some_and(|leader| leader.node != first);
-    wait_for("another leader", || handed_over().then_some(())).await;
+    wait_for("another leader to be elected", || handed_over().then_some(())).await;
     let second = kitchen.leader().await;
     let third = 6 - first - second;
     for at in [first, second, third] {
         let node = &kitchen.members[&at].node;
-        wait_for("the word of it", || node.sideline_of(first).map(drop)).await;
+        wait_for("the node to learn about the maintenance", || node.sideline_of(first).map(drop)).await;
         let cluster = ask(Method::GET, kitchen.url(at, "/v1/cluster"), None).await.expect(StatusCode::OK);
         let mut members = cluster["members"].as_array().unwrap().iter();
         assert!(members.any(|m| m["node"] == first && m["sideline"] == "maintenance"), "{cluster}");
@@ -169,8 +170,8 @@ async fn a_node_in_maintenance_hands_over_and_every_replica_says_so() {
     let ready = ask(Method::GET, kitchen.url(first, "/readyz"), None).await.expect(StatusCode::OK);
     assert!(ready["warnings"][0].as_str().unwrap().contains("maintenance"), "{ready}");
     set(third, true).await.expect(StatusCode::OK);
-    let leads = &kitchen.members[&second].node;
-    wait_for("the word of it", || leads.sideline_of(third).map(drop)).await;
+    let second_node = &kitchen.members[&second].node;
+    wait_for("the node to learn about the maintenance", || second_node.sideline_of(third).map(drop)).await;
     set(second, true).await.problem(409, "nobody-else");
     kitchen.order("b").await;
     set(first, false).await.expect(StatusCode::OK);

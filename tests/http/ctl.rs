@@ -1,4 +1,4 @@
-//! The operator's command line against a live API.
+//! Tests `brigade ctl` against a running API.
 
 use brigade::cli::ctl::{Command, Failure, execute};
 use clap::Parser;
@@ -12,7 +12,7 @@ struct Program {
     ctl: Command,
 }
 
-/// What the command prints.
+/// Runs a command, and returns its output.
 pub async fn ctl(api: &str, words: &[&str]) -> Result<String, Failure> {
     let line = ["ctl", "--api", api].into_iter().chain(words.iter().copied());
     let mut out = vec![];
@@ -21,7 +21,7 @@ pub async fn ctl(api: &str, words: &[&str]) -> Result<String, Failure> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_is_placed_listed_shown_and_cancelled_at_the_command_line() {
+async fn order_can_be_placed_listed_shown_and_cancelled() {
     let kitchen = Kitchen::open(1).await;
     let api = kitchen.members[&1].api.clone();
     let placed = ctl(&api, &["orders", "place", "--recipe", "margherita", "funghi", "--id", "t7"]).await.unwrap();
@@ -34,7 +34,7 @@ async fn an_order_is_placed_listed_shown_and_cancelled_at_the_command_line() {
     let cancelled = ctl(&api, &["--json", "orders", "cancel", "t7", "--reason", "guest left"]).await.unwrap();
     let cancelled: Value = serde_json::from_str(&cancelled).unwrap();
     assert_eq!((&cancelled["status"], &cancelled["reason"]), (&"CANCELLED".into(), &"guest left".into()));
-    // Without --id one is drawn: two orders.
+    // Without `--id`, each command uses a new random ID, so this creates two orders.
     for _ in 0..2 {
         ctl(&api, &["orders", "place", "--recipe", "diavola"]).await.unwrap();
     }
@@ -43,11 +43,11 @@ async fn an_order_is_placed_listed_shown_and_cancelled_at_the_command_line() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_audit_log_names_who_asked_and_why_at_the_command_line() {
+async fn audit_log_shows_actor_and_reason() {
     let kitchen = Kitchen::open(1).await;
     let api = kitchen.members[&1].api.clone();
     let menu = ctl(&api, &["audit", "--limit", "0"]).await.unwrap().lines().count() - 1;
-    assert!(menu >= 3, "the menu was put on record");
+    assert!(menu >= 3, "creating the menu must be recorded");
     for id in ["a", "b"] {
         let words = ["orders", "place", "--recipe", "diavola", "--id", id, "--actor", "ann", "--reason", "by phone"];
         ctl(&api, &words).await.unwrap();
@@ -56,25 +56,29 @@ async fn the_audit_log_names_who_asked_and_why_at_the_command_line() {
     let shown = ctl(&api, &["audit", "--limit", "3"]).await.unwrap();
     let rows: Vec<Vec<&str>> = shown.lines().map(|line| line.split_whitespace().skip(1).collect()).collect();
     assert_eq!(rows[0][..2], ["ACTOR", "ROLE"], "{shown}");
-    assert_eq!(rows[1][..5], ["ann", "nobody's", "place_order", "orders/a", "done"], "the latest last: {shown}");
+    assert_eq!(
+        rows[1][..5],
+        ["ann", "none", "place_order", "orders/a", "done"],
+        "the latest record must be last: {shown}"
+    );
     assert_eq!(rows[1][5..].join(" "), "diavola; by phone");
-    assert_eq!(rows[3][..5], ["ctl", "nobody's", "cancel_order", "orders/a", "done"], "{shown}");
-    let of_ann = ctl(&api, &["--json", "audit", "--by", "ann", "--object", "orders/b"]).await.unwrap();
-    let of_ann: Value = serde_json::from_str(&of_ann).unwrap();
-    assert_eq!(of_ann["items"].as_array().unwrap().len(), 1, "{of_ann}");
+    assert_eq!(rows[3][..5], ["ctl", "none", "cancel_order", "orders/a", "done"], "{shown}");
+    let by_ann = ctl(&api, &["--json", "audit", "--by", "ann", "--object", "orders/b"]).await.unwrap();
+    let by_ann: Value = serde_json::from_str(&by_ann).unwrap();
+    assert_eq!(by_ann["items"].as_array().unwrap().len(), 1, "{by_ann}");
     let undecided = ctl(&api, &["incidents", "decide", "7", "good"]).await.unwrap_err();
     assert_eq!((undecided.exit_code(), undecided.to_string().contains("--reason")), (2, true), "{undecided}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_view_of_the_command_line_can_be_shown() {
+async fn read_only_commands_show_kitchen_and_cluster() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("a").await;
     let api = kitchen.members[&1].api.clone();
     let status = ctl(&api, &["status"]).await.unwrap();
     assert!(status.contains("OUT_OF_ORDER(prep, bake, finish)"), "{status}");
     assert!(ctl(&api, &["devices", "list"]).await.unwrap().starts_with("DEVICE"));
-    assert!(ctl(&api, &["incidents", "list"]).await.unwrap().starts_with("NO"));
+    assert!(ctl(&api, &["incidents", "list"]).await.unwrap().starts_with("ID"));
     let cluster = ctl(&api, &["cluster", "status"]).await.unwrap();
     assert!(cluster.contains("leader") && cluster.contains("NODE"), "{cluster}");
     let events = ctl(&api, &["events", "--after", "0"]).await.unwrap();
@@ -84,7 +88,7 @@ async fn every_view_of_the_command_line_can_be_shown() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_refusal_exits_with_1_and_a_dead_cluster_with_3() {
+async fn exit_code_distinguishes_refusal_from_unreachable_api() {
     let kitchen = Kitchen::open(1).await;
     let api = kitchen.members[&1].api.clone();
     let refused = ctl(&api, &["orders", "show", "nobody"]).await.unwrap_err();
@@ -95,7 +99,7 @@ async fn a_refusal_exits_with_1_and_a_dead_cluster_with_3() {
     let words = ["incidents", "decide", "7", "on-device", "--place", "robot1/0", "--reason", "I see it"];
     let refused = ctl(&api, &words).await.unwrap_err();
     assert!(matches!(&refused, Failure::Refused(r) if r.word == "unknown-incident"), "{refused}");
-    // Nobody listens there; the next one is asked.
+    // No server is listening at this address. If there are other URLs, the client must try them next.
     let dead = dead_url();
     let unreachable = ctl(&dead, &["status"]).await.unwrap_err();
     assert_eq!(unreachable.exit_code(), 3);
@@ -104,7 +108,7 @@ async fn a_refusal_exits_with_1_and_a_dead_cluster_with_3() {
     assert!(ctl(&format!("{dead},{api}"), &["orders", "place", "--recipe", "margherita"]).await.is_ok());
 }
 
-/// A port that was free a moment ago.
+/// Returns a URL at which no server is listening.
 fn dead_url() -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     format!("http://{}", listener.local_addr().unwrap())

@@ -1,6 +1,5 @@
-//! The API's description: it is the golden file, has every route and nothing else, and every answer of every test here keeps to it.
-//!
-//! `support::send` hands each answer to `check_answer`.
+//! Tests the API's OpenAPI description: it must match the golden file, contain exactly the API's routes, and cover every response in these
+//! tests. `support::send` calls `check_answer` for each response.
 
 #[path = "../support/described.rs"]
 mod described;
@@ -22,7 +21,7 @@ fn description() -> &'static Description {
     READ.get_or_init(|| Description::read(GOLDEN))
 }
 
-/// The answer keeps to the description.
+/// Asserts that a response matches the description.
 #[track_caller]
 pub fn check_answer(method: &str, path: &str, answer: &Answer) {
     let got = Got { status: answer.status.as_u16(), headers: &answer.headers, text: &answer.text };
@@ -30,7 +29,7 @@ pub fn check_answer(method: &str, path: &str, answer: &Answer) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_description_is_the_golden_file() {
+async fn openapi_document_matches_golden_file() {
     let kitchen = Kitchen::without_menu(1).await;
     let answer = client().get(kitchen.url(1, "/openapi.json")).send().await.unwrap();
     assert_eq!(answer.headers()["content-type"], "application/json");
@@ -38,7 +37,7 @@ async fn the_description_is_the_golden_file() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_described_route_is_there_and_every_other_method_of_it_is_refused() {
+async fn routes_in_openapi_document_exist_and_refuse_other_methods() {
     let kitchen = Kitchen::without_menu(1).await;
     let document = &description().document;
     let described: BTreeSet<(String, String)> = operations(document).into_iter().map(|(p, m, _)| (p, m)).collect();
@@ -46,7 +45,7 @@ async fn every_described_route_is_there_and_every_other_method_of_it_is_refused(
     for path in document["paths"].as_object().unwrap().keys() {
         let asked = path.replace("{id}", "7.0.0");
         for method in [Method::GET, Method::PUT, Method::POST, Method::DELETE, Method::PATCH] {
-            // A stream does not end by itself.
+            // Send a poll, because an event stream would never end.
             let query = if path == "/v1/events" && method == Method::GET { "?wait=0" } else { "" };
             let is_described = described.contains(&(path.clone(), method.as_str().to_lowercase()));
             let answer = ask(method.clone(), kitchen.url(1, &format!("{asked}{query}")), Some(json!([]))).await;
@@ -64,29 +63,29 @@ async fn every_described_route_is_there_and_every_other_method_of_it_is_refused(
     }
 }
 
-/// Routes are added with `OpenApiRouter::routes` alone, which takes their description with them.
+/// Routes must be added with `OpenApiRouter::routes`, which also adds them to the description.
 #[test]
-fn no_route_is_added_without_its_description() {
+fn all_routes_are_added_to_openapi_document() {
     let routers = [
         ("crates/controller/src/http/mod.rs", include_str!("../../crates/controller/src/http/mod.rs")),
         ("crates/controller/src/http/page.rs", include_str!("../../crates/controller/src/http/page.rs")),
     ];
     for (name, text) in routers {
         for undescribed in [".route(", ".route_service(", ".nest("] {
-            assert!(!text.contains(undescribed), "{name} has {undescribed}");
+            assert!(!text.contains(undescribed), "{name} contains `{undescribed}`");
         }
     }
 }
 
 #[test]
-fn every_operation_has_a_name_a_summary_and_an_answer_and_examples_keep_to_their_schemas() {
+fn operations_and_examples_in_openapi_document_are_valid() {
     described::check_document(&description().document);
 }
 
-/// The table of docs/api.md, and the description, name the same paths.
+/// docs/orders/api.md must mention every route in the description.
 #[test]
-fn the_documentation_names_every_route_of_the_api() {
-    let docs = include_str!("../../docs/api.md");
+fn documentation_covers_every_route() {
+    let docs = include_str!("../../docs/orders/api.md");
     let table: Vec<&str> =
         docs.split("## Errors").next().unwrap().lines().filter(|line| line.starts_with("| `")).collect();
     for (path, method, _) in operations(&description().document) {
@@ -100,37 +99,31 @@ fn the_documentation_names_every_route_of_the_api() {
         let is_file = path.ends_with(".css") || path.starts_with("/page/");
         assert!(
             is_file || docs.contains(&format!("`{method} {path}`")) || table.iter().any(is_named),
-            "docs/api.md lacks {method} {path}"
+            "docs/orders/api.md does not mention {method} {path}"
         );
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_answer_that_is_not_described_is_noticed() {
+async fn responses_that_contradict_openapi_document_are_detected() {
     let kitchen = Kitchen::open(1).await;
     let shown = send(client().get(kitchen.url(1, "/v1/kitchen"))).await;
-    let notices = |method: &str, path: &str, answer: &Answer| {
+    let is_rejected = |method: &str, path: &str, answer: &Answer| {
         std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| check_answer(method, path, answer))).is_err()
     };
-    assert!(!notices("GET", "/v1/kitchen", &shown));
-    assert!(notices("GET", "/v1/statistics", &shown), "another route's body");
-    assert!(notices("GET", "/v1/nothing", &shown), "a path that is not described");
-    assert!(notices("PATCH", "/v1/kitchen", &shown), "a method that is not described");
+    assert!(!is_rejected("GET", "/v1/kitchen", &shown));
+    assert!(is_rejected("GET", "/v1/statistics", &shown), "wrong body");
+    assert!(is_rejected("GET", "/v1/nothing", &shown), "undescribed path");
+    assert!(is_rejected("PATCH", "/v1/kitchen", &shown), "undescribed method");
     let other = |change: fn(&mut Answer)| {
         let mut answer = Answer { status: shown.status, headers: shown.headers.clone(), text: shown.text.clone() };
         change(&mut answer);
         answer
     };
+    assert!(is_rejected("GET", "/v1/kitchen", &other(|a| a.status = StatusCode::ACCEPTED)), "undescribed status");
+    assert!(is_rejected("GET", "/v1/kitchen", &other(|a| drop(a.headers.remove("brigade-index")))), "missing header");
     assert!(
-        notices("GET", "/v1/kitchen", &other(|a| a.status = StatusCode::ACCEPTED)),
-        "a status that is not described"
-    );
-    assert!(
-        notices("GET", "/v1/kitchen", &other(|a| drop(a.headers.remove("brigade-index")))),
-        "a header that is missing"
-    );
-    assert!(
-        notices("GET", "/v1/kitchen", &other(|a| a.text = a.text.replace("\"open_orders\"", "\"open\""))),
-        "a member that is missing"
+        is_rejected("GET", "/v1/kitchen", &other(|a| a.text = a.text.replace("\"open_orders\"", "\"open\""))),
+        "missing member"
     );
 }

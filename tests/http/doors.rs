@@ -1,4 +1,4 @@
-//! Every route of the router against every role: the doors are as the table says, and the table has every door.
+//! Tests access to every route with every role. The table `RULES` must contain all routes, and the API must enforce it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,17 +19,17 @@ use crate::support::{Kitchen, send, sources};
 pub const ADMIN: &str = "an-admins-token-of-the-configuration";
 
 pub fn closed() -> Options {
-    // More than a walk through all doors needs.
+    // These tests cause many failed attempts, which must not trigger the rate limit.
     Options { admin: Some(hash(ADMIN)), failures_per_min: 100_000, ..Options::default() }
 }
 
-/// A closed API of one replica, called without sockets. Streams end at once.
-struct House {
+/// The API of a single replica that requires tokens. It is called without sockets, and its event streams end immediately.
+struct ClosedApi {
     kitchen: Kitchen,
     router: Router,
 }
 
-impl House {
+impl ClosedApi {
     async fn open() -> Self {
         let kitchen = Kitchen::with_access(1, closed()).await;
         let stop = CancellationToken::new();
@@ -39,7 +39,7 @@ impl House {
         Self { kitchen, router }
     }
 
-    async fn knock(&self, method: &str, path: &str, token: Option<&str>) -> Response {
+    async fn request(&self, method: &str, path: &str, token: Option<&str>) -> Response {
         let request = Request::builder().method(method).uri(path.replace("{id}", "1.0.0"));
         let request = match token {
             Some(token) => request.header(AUTHORIZATION, format!("Bearer {token}")),
@@ -48,43 +48,46 @@ impl House {
         self.router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap()
     }
 
-    /// Every path that the router has, by its own account.
+    /// Returns every path in the router, from its debug output.
     fn paths(&self) -> BTreeSet<String> {
         let text = format!("{:?}", self.router);
         let paths: BTreeSet<String> =
             text.split('"').filter(|part| part.starts_with('/') && !part.contains('*')).map(str::to_owned).collect();
-        assert!(paths.len() > 40 && paths.contains("/v1/cluster/join"), "is this test blind? {text}");
+        assert!(
+            paths.len() > 40 && paths.contains("/v1/cluster/join"),
+            "the router's debug output has changed: {text}"
+        );
         paths
     }
 
-    /// Every method and path, as the router tells whoever asks with a method that no route has.
-    async fn doors(&self) -> BTreeSet<(String, String)> {
-        let mut doors = BTreeSet::new();
+    /// Returns the method and path of every route. If a path does not support a method, the response lists the supported ones.
+    async fn routes(&self) -> BTreeSet<(String, String)> {
+        let mut routes = BTreeSet::new();
         for path in self.paths() {
-            let answer = self.knock("PATCH", &path, Some(ADMIN)).await;
+            let answer = self.request("PATCH", &path, Some(ADMIN)).await;
             assert_eq!(answer.status(), StatusCode::METHOD_NOT_ALLOWED, "{path}");
             let allowed = answer.headers()[ALLOW].to_str().unwrap().to_owned();
-            doors.extend(allowed.split(',').map(|method| (method.trim().to_owned(), path.clone())));
+            routes.extend(allowed.split(',').map(|method| (method.trim().to_owned(), path.clone())));
         }
-        doors
+        routes
     }
 
-    /// A token of each role.
-    async fn keys(&self) -> BTreeMap<&'static str, String> {
-        let mut keys = BTreeMap::new();
+    /// Adds a token for each role. Returns the tokens by role.
+    async fn tokens(&self) -> BTreeMap<&'static str, String> {
+        let mut tokens = BTreeMap::new();
         for role in Role::ALL {
-            keys.insert(role.as_str(), add(&self.kitchen, role.as_str(), role.as_str()).await);
+            tokens.insert(role.as_str(), add(&self.kitchen, role.as_str(), role.as_str()).await);
         }
-        keys
+        tokens
     }
 }
 
-/// Adds a token over HTTP, as the configured admin.
+/// Adds a token with the admin token from the configuration. Returns the new token.
 pub async fn add(kitchen: &Kitchen, name: &str, role: &str) -> String {
     let request = crate::support::client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(ADMIN);
     let request = request.header("idempotency-key", name).json(&json!({ "name": name, "role": role }));
     let added = send(request).await.expect(StatusCode::CREATED);
-    added["token"].as_str().expect("it is shown once").to_owned()
+    added["token"].as_str().expect("the response contains the token").to_owned()
 }
 
 fn is_page(path: &str) -> bool {
@@ -92,23 +95,23 @@ fn is_page(path: &str) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_table_has_every_route_of_the_router_and_no_other() {
-    let house = House::open().await;
-    let of_router: BTreeSet<_> = house.doors().await.into_iter().filter(|(method, _)| method != "HEAD").collect();
+async fn access_rules_contain_exactly_the_existing_routes() {
+    let api = ClosedApi::open().await;
+    let of_router: BTreeSet<_> = api.routes().await.into_iter().filter(|(method, _)| method != "HEAD").collect();
     let of_table: BTreeSet<_> = OPEN.iter().chain(&RULES).map(|(m, p, _)| ((*m).to_owned(), (*p).to_owned())).collect();
     let missing: Vec<_> = of_router.difference(&of_table).filter(|(_, path)| !is_page(path)).collect();
-    assert!(missing.is_empty(), "the table lacks {missing:?}: they are the admin's until it says whose they are");
-    // This one may be added without being looked after by hand.
+    assert!(missing.is_empty(), "the access rules do not contain {missing:?}, so only admins can use these routes");
+    // The router's debug output contains all routes except `/openapi.json`.
     let more: Vec<_> = of_table.difference(&of_router).filter(|(_, path)| path != "/openapi.json").collect();
-    assert!(more.is_empty(), "the router has no {more:?}");
+    assert!(more.is_empty(), "these routes do not exist: {more:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_token_every_route_is_closed_but_the_health_and_the_page() {
-    let house = House::open().await;
+async fn only_health_checks_and_page_are_accessible_without_token() {
+    let api = ClosedApi::open().await;
     let mut open = BTreeSet::new();
-    for (method, path) in house.doors().await {
-        let answer = house.knock(&method, &path, None).await;
+    for (method, path) in api.routes().await {
+        let answer = api.request(&method, &path, None).await;
         if answer.status() == StatusCode::UNAUTHORIZED {
             assert!(answer.headers()[WWW_AUTHENTICATE].to_str().unwrap().starts_with("Bearer"), "{method} {path}");
         } else {
@@ -120,31 +123,31 @@ async fn without_a_token_every_route_is_closed_but_the_health_and_the_page() {
     for (method, path) in
         [("GET", "/v1/nothing"), ("POST", "/v1/orders/"), ("PATCH", "/v1/orders"), ("OPTIONS", "/v1/tokens")]
     {
-        assert_eq!(house.knock(method, path, None).await.status(), StatusCode::UNAUTHORIZED, "{method} {path}");
+        assert_eq!(api.request(method, path, None).await.status(), StatusCode::UNAUTHORIZED, "{method} {path}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_role_opens_the_doors_that_the_table_gives_it_and_no_other() {
-    let house = House::open().await;
-    let keys = house.keys().await;
-    let (mut let_in, mut kept_out) = (0, 0);
-    for (method, path) in house.doors().await {
-        let whom = if is_page(&path) { Who::Anyone } else { who(&method.parse::<Method>().unwrap(), &path) };
+async fn every_role_can_use_exactly_the_permitted_routes() {
+    let api = ClosedApi::open().await;
+    let tokens = api.tokens().await;
+    let (mut allowed, mut denied) = (0, 0);
+    for (method, path) in api.routes().await {
+        let rule = if is_page(&path) { Who::Anyone } else { who(&method.parse::<Method>().unwrap(), &path) };
         for role in Role::ALL {
-            let answer = house.knock(&method, &path, Some(&keys[role.as_str()])).await;
+            let answer = api.request(&method, &path, Some(&tokens[role.as_str()])).await;
             assert_ne!(answer.status(), StatusCode::UNAUTHORIZED, "{role}: {method} {path}");
-            let is_in = answer.status() != StatusCode::FORBIDDEN;
-            assert_eq!(is_in, whom.has(role), "{role}: {method} {path}: {}", answer.status());
-            *if is_in { &mut let_in } else { &mut kept_out } += 1;
+            let is_allowed = answer.status() != StatusCode::FORBIDDEN;
+            assert_eq!(is_allowed, rule.has(role), "{role}: {method} {path}: {}", answer.status());
+            *if is_allowed { &mut allowed } else { &mut denied } += 1;
         }
     }
-    assert!(let_in > 100 && kept_out > 50, "{let_in} let in, {kept_out} kept out: is this test blind?");
+    assert!(allowed > 100 && denied > 50, "too few cases: {allowed} allowed, {denied} denied");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_route_that_is_not_there_is_told_to_whoever_is_known() {
-    let house = House::open().await;
-    let keys = house.keys().await;
-    assert_eq!(house.knock("GET", "/v1/nothing", Some(&keys["backend"])).await.status(), StatusCode::NOT_FOUND);
+async fn authenticated_caller_gets_404_for_unknown_route() {
+    let api = ClosedApi::open().await;
+    let tokens = api.tokens().await;
+    assert_eq!(api.request("GET", "/v1/nothing", Some(&tokens["backend"])).await.status(), StatusCode::NOT_FOUND);
 }

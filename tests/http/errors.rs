@@ -1,4 +1,4 @@
-//! What is wrong with a request is said in a problem document.
+//! Tests that bad requests get a problem document with a specific type.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use crate::support::{Kitchen, ask, client, send, sources};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_wrong_with_a_body_is_told_by_type() {
+async fn invalid_bodies_get_specific_problem_types() {
     let kitchen = Kitchen::open(1).await;
     let put = |body: &'static str| client().put(kitchen.url(1, "/v1/orders/a")).body(body);
     let json = |body| put(body).header("content-type", "application/json");
@@ -37,35 +37,35 @@ async fn what_is_wrong_with_a_body_is_told_by_type() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_body_of_ten_megabytes_is_refused_and_its_sender_sees_why() {
+async fn ten_megabyte_body_is_refused_with_reason() {
     let kitchen = Kitchen::without_menu(1).await;
     let body = vec![b' '; 10 << 20];
     let put = || client().put(kitchen.url(1, "/v1/orders/a")).header("content-type", "application/json");
     let problem = send(put().body(body.clone())).await.problem(413, "too-large");
     assert_eq!(problem["bytes_max"], 1 << 20);
-    // The same without a declared length.
+    // Send the same body without a `content-length` header.
     let chunks = body.chunks(64 << 10).map(|c| Ok::<_, std::io::Error>(c.to_vec())).collect::<Vec<_>>();
     let body = reqwest::Body::wrap_stream(futures::stream::iter(chunks));
     send(put().body(body)).await.problem(413, "too-large");
-    // What passes the API but not the log is told as well.
+    // A body below the API's limit may still be too large for a log entry.
     let reason = json!({ "items": vec!["margherita-with-a-name-of-some-length"; 5_000] });
     kitchen.put("/v1/orders/a", reason).await.problem(413, "too-large");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_sender_that_reads_only_after_its_last_byte_sees_the_refusal_too() {
+async fn client_that_sends_whole_body_before_reading_receives_refusal() {
     let kitchen = Kitchen::without_menu(1).await;
     let mut socket = TcpStream::connect(kitchen.url(1, "").trim_start_matches("http://")).await.unwrap();
     let head = format!("PUT /v1/orders/a HTTP/1.1\r\nhost: x\r\ncontent-length: {}\r\n\r\n", 10 << 20);
     socket.write_all(head.as_bytes()).await.unwrap();
-    socket.write_all(&vec![b' '; 10 << 20]).await.expect("the server reads on");
+    socket.write_all(&vec![b' '; 10 << 20]).await.expect("the server reads the whole body");
     let mut answer = vec![0; 4_096];
     let bytes = socket.read(&mut answer).await.expect("the connection is not reset");
     assert!(String::from_utf8_lossy(&answer[..bytes]).starts_with("HTTP/1.1 413"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn unknown_paths_methods_ids_and_options_are_told_by_type() {
+async fn invalid_paths_and_queries_get_specific_problem_types() {
     let kitchen = Kitchen::without_menu(1).await;
     kitchen.get("/v2/orders").await.problem(404, "unknown-route");
     kitchen.get("/page").await.problem(404, "unknown-route");
@@ -89,7 +89,7 @@ async fn unknown_paths_methods_ids_and_options_are_told_by_type() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_decision_needs_an_incident_a_person_and_a_reason() {
+async fn decision_requires_incident_actor_and_reason() {
     let kitchen = Kitchen::without_menu(1).await;
     let decide = |body| kitchen.post("/v1/incidents/7/decision", body);
     let good = json!({ "decision": "good", "actor": "ann", "reason": "I see it" });
@@ -106,7 +106,7 @@ async fn a_decision_needs_an_incident_a_person_and_a_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_never_finishes_a_request_head_is_disconnected_and_frees_the_place() {
+async fn client_with_incomplete_request_header_is_disconnected() {
     let kitchen = Kitchen::without_menu(1).await;
     let stop = CancellationToken::new();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -117,7 +117,7 @@ async fn who_never_finishes_a_request_head_is_disconnected_and_frees_the_place()
 
     let mut slow = TcpStream::connect(address).await.unwrap();
     slow.write_all(b"GET /livez HTTP/1.1\r\nhost: x\r\n").await.unwrap();
-    // The only place is taken until the head's time is over.
+    // The slow client occupies the only connection until the time limit for the header has passed.
     let answer = send(client().get(format!("http://{address}/livez"))).await;
     assert_eq!((answer.status, answer.text.as_str()), (StatusCode::OK, "ok\n"));
     let mut rest = vec![];

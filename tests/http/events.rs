@@ -1,4 +1,4 @@
-//! Events: streams and polls that go on where they stopped.
+//! Tests event streams and polls. Clients must be able to continue after the last entry that they received.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ impl Stream {
         Self { answer, text: String::new() }
     }
 
-    /// The next message with data: its id and content.
+    /// Returns the ID and content of the next message that has data.
     pub async fn next(&mut self) -> (u64, Value) {
         loop {
             if let Some((message, rest)) = self.text.split_once("\n\n") {
@@ -36,17 +36,19 @@ impl Stream {
                 }
                 continue;
             }
-            let chunk = timeout(Duration::from_secs(20), self.answer.chunk()).await.expect("a message comes in time");
-            self.text += std::str::from_utf8(&chunk.unwrap().expect("the stream goes on")).unwrap();
+            let chunk = timeout(Duration::from_secs(20), self.answer.chunk())
+                .await
+                .expect("a message arrives within the time limit");
+            self.text += std::str::from_utf8(&chunk.unwrap().expect("the stream is open")).unwrap();
         }
     }
 
-    /// Messages up to the one in which this order was accepted.
+    /// Returns all messages up to the one that reports the acceptance of the given order.
     pub async fn until_accepted(&mut self, order: &str) -> Vec<(u64, Value)> {
         let mut all = vec![];
         loop {
             let message = self.next().await;
-            let accepted = accepts(&message.1, order);
+            let accepted = reports_acceptance(&message.1, order);
             all.push(message);
             if accepted {
                 return all;
@@ -55,13 +57,13 @@ impl Stream {
     }
 }
 
-pub fn accepts(entry: &Value, order: &str) -> bool {
+pub fn reports_acceptance(entry: &Value, order: &str) -> bool {
     let events = entry["events"].as_array().unwrap();
     events.iter().any(|e| e["event"] == "order_accepted" && e["order"] == order)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stream_that_resumes_gets_each_entry_once_and_in_order() {
+async fn resumed_stream_contains_each_entry_once() {
     let kitchen = Kitchen::open(1).await;
     let mut stream = Stream::open(kitchen.url(1, "/v1/events?after=0"), None).await;
     for n in 0..3 {
@@ -72,12 +74,13 @@ async fn a_stream_that_resumes_gets_each_entry_once_and_in_order() {
     for n in 3..6 {
         kitchen.order(&format!("o{n}")).await;
     }
-    // The header wins over the query, as a browser repeats the first URL when it reconnects.
+    // The header takes precedence over the query, because a browser repeats the first URL when it reconnects.
     let last = first.last().unwrap().0;
     let mut stream = Stream::open(kitchen.url(1, "/v1/events?after=0"), Some(last)).await;
     kitchen.order("o6").await;
     let rest = stream.until_accepted("o6").await;
-    let accepted = |entries: &[(u64, Value)], n| entries.iter().filter(|(_, e)| accepts(e, &format!("o{n}"))).count();
+    let accepted =
+        |entries: &[(u64, Value)], n| entries.iter().filter(|(_, e)| reports_acceptance(e, &format!("o{n}"))).count();
     for n in 0..7 {
         assert_eq!(accepted(&first, n) + accepted(&rest, n), 1, "o{n}");
     }
@@ -87,17 +90,17 @@ async fn a_stream_that_resumes_gets_each_entry_once_and_in_order() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stream_without_a_place_begins_now() {
+async fn stream_without_index_contains_only_new_entries() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("before").await;
     let mut stream = Stream::open(kitchen.url(1, "/v1/events"), None).await;
     kitchen.order("after").await;
     let seen = stream.until_accepted("after").await;
-    assert!(!seen.iter().any(|(_, entry)| accepts(entry, "before")));
+    assert!(!seen.iter().any(|(_, entry)| reports_acceptance(entry, "before")));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_long_poll_waits_for_the_next_event_and_tells_where_to_go_on() {
+async fn long_poll_waits_for_next_event() {
     let kitchen = Kitchen::open(1).await;
     let state = kitchen.get("/v1/kitchen").await;
     let index: u64 = state.header("brigade-index").parse().unwrap();
@@ -106,10 +109,10 @@ async fn a_long_poll_waits_for_the_next_event_and_tells_where_to_go_on() {
     let path = format!("/v1/events?after={}&wait=20", empty["next"]);
     let (page, _) = tokio::join!(kitchen.get(&path), kitchen.order("a"));
     let page = page.expect(StatusCode::OK);
-    assert!(accepts(&page["items"][0], "a"), "{page}");
+    assert!(reports_acceptance(&page["items"][0], "a"), "{page}");
     assert!(page["items"][0]["at"].as_str().unwrap().ends_with('Z'));
     assert!(page["next"].as_u64().unwrap() >= page["items"][0]["index"].as_u64().unwrap());
-    // In pages of one, nothing is skipped.
+    // Reading one entry per page must not skip any entries.
     let all = kitchen.get("/v1/events?after=0&wait=0&limit=1000").await.expect(StatusCode::OK);
     let (mut after, mut count) = (json!(0), 0);
     loop {
@@ -123,12 +126,12 @@ async fn a_long_poll_waits_for_the_next_event_and_tells_where_to_go_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_follower_from_far_back_and_one_near_the_end_see_the_same() {
+async fn streams_from_different_indexes_contain_the_same_entries() {
     let kitchen = Kitchen::open(1).await;
     let (mut early, mut late) = (Stream::open(kitchen.url(1, "/v1/events?after=0"), None).await, vec![]);
     for n in 0..40 {
         kitchen.order(&format!("o{n}")).await;
-        // Streams that begin at every place, while the others run.
+        // Open another stream at the current index, while the others are active.
         let from = early.next().await.0;
         late.push((from, Stream::open(kitchen.url(1, &format!("/v1/events?after={from}")), None).await));
     }
@@ -136,14 +139,14 @@ async fn a_follower_from_far_back_and_one_near_the_end_see_the_same() {
     for (from, mut stream) in late {
         let seen = stream.until_accepted("o39").await;
         let expected: Vec<_> = all.iter().filter(|(index, _)| *index > from).collect();
-        // The first ones read some before `all` began.
+        // Ignore entries before the first one in `all`, which `early` has already returned.
         let seen: Vec<_> = seen.iter().filter(|(index, _)| *index >= all[0].0).collect();
-        assert_eq!(seen, expected, "behind {from}");
+        assert_eq!(seen, expected, "stream that starts after index {from}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lines_of_the_log_are_found_by_order_and_event_page_by_page() {
+async fn log_lines_can_be_filtered_and_paged() {
     let kitchen = Kitchen::open(1).await;
     for n in 0..5 {
         kitchen.order(&format!("o{n}")).await;
@@ -167,7 +170,7 @@ async fn lines_of_the_log_are_found_by_order_and_event_page_by_page() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_place_that_is_no_index_is_refused() {
+async fn invalid_index_is_refused() {
     let kitchen = Kitchen::without_menu(1).await;
     let request = client().get(kitchen.url(1, "/v1/events")).header("last-event-id", "yesterday");
     crate::support::send(request).await.problem(400, "bad-query");
@@ -175,7 +178,7 @@ async fn a_place_that_is_no_index_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_is_cut_off_says_so_to_whoever_follows_events() {
+async fn event_stream_reports_loss_of_majority() {
     let mut kitchen = Kitchen::open(3).await;
     let last = kitchen.follower().await;
     let mut stream = client().get(kitchen.url(last, "/v1/events")).send().await.unwrap();
@@ -184,8 +187,9 @@ async fn a_replica_that_is_cut_off_says_so_to_whoever_follows_events() {
     }
     let mut text = String::new();
     while !text.contains("event: cut-off") {
-        let chunk = timeout(Duration::from_secs(60), stream.chunk()).await.expect("it is told in time");
-        text += std::str::from_utf8(&chunk.unwrap().expect("the stream ends after it has said why")).unwrap();
+        let chunk =
+            timeout(Duration::from_secs(60), stream.chunk()).await.expect("the event arrives within the time limit");
+        text += std::str::from_utf8(&chunk.unwrap().expect("the stream must not end without a reason")).unwrap();
     }
     kitchen.get("/v1/events?wait=0").await.problem(503, "no-leader");
     kitchen.get("/v1/events?wait=0&consistency=stale").await.expect(StatusCode::OK);

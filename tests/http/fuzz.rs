@@ -1,4 +1,4 @@
-//! Nothing that a caller sends makes the API panic or fail.
+//! Tests the API with generated requests, none of which may cause a panic or an internal error.
 
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
@@ -42,7 +42,7 @@ const PATHS: [&str; 28] = [
     "/{}",
 ];
 
-/// A request that comes close enough to the routes to reach what is behind them.
+/// Generates requests that are valid enough to reach the handlers.
 fn request() -> impl Strategy<Value = Request<Body>> {
     let id = prop_oneof!["[a-z0-9.]{1,8}", "[0-9]{1,20}\\.[0-9]{1,6}\\.[0-9]{1,6}", ".{0,60}"];
     let query = prop_oneof![
@@ -64,7 +64,7 @@ fn request() -> impl Strategy<Value = Request<Body>> {
     )
 }
 
-/// JSON with the API's own words in it.
+/// Generates JSON objects from member names and values that are typical for the API.
 fn json() -> impl Strategy<Value = String> {
     let name = prop::sample::select(vec![
         "items",
@@ -118,9 +118,9 @@ fn encode_query(text: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_request_makes_the_api_panic_or_fail_but_for_want_of_a_majority() {
+async fn generated_requests_cause_no_internal_errors() {
     let kitchen = Kitchen::open(1).await;
-    // Streams end at once, so that every body can be read.
+    // Make event streams end immediately, so that every response body can be read.
     let stop = CancellationToken::new();
     stop.cancel();
     let router = Api::router(sources(&kitchen.members[&1].node, &stop));

@@ -1,4 +1,4 @@
-//! The kitchen as a whole, its menu and settings, and what monitoring asks.
+//! Tests the routes for the kitchen's state, menu and settings, and the monitoring endpoints.
 
 use reqwest::StatusCode;
 use serde_json::json;
@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::support::Kitchen;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_kitchen_without_devices_says_what_it_lacks_and_takes_orders_all_the_same() {
+async fn status_of_kitchen_without_devices_lists_missing_stages() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("a").await;
     let shown = kitchen.get("/v1/kitchen").await;
@@ -25,7 +25,7 @@ async fn a_kitchen_without_devices_says_what_it_lacks_and_takes_orders_all_the_s
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_draining_kitchen_refuses_new_orders_until_it_is_undrained() {
+async fn draining_kitchen_refuses_new_orders() {
     let kitchen = Kitchen::open(1).await;
     let drained = kitchen.post("/v1/kitchen/drain", json!({ "actor": "ann", "reason": "closing" })).await;
     assert_eq!(drained.expect(StatusCode::OK)["draining"], true);
@@ -37,7 +37,7 @@ async fn a_draining_kitchen_refuses_new_orders_until_it_is_undrained() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn zones_are_held_and_resumed_by_name() {
+async fn zones_can_be_held_and_resumed() {
     let kitchen = Kitchen::without_menu(1).await;
     let held = kitchen.post("/v1/kitchen/hold", json!({ "zone": "line-2" })).await.expect(StatusCode::OK);
     assert_eq!(held["held_zones"], json!(["line-2"]));
@@ -47,7 +47,7 @@ async fn zones_are_held_and_resumed_by_name() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn recipes_and_settings_are_read_changed_and_put_back_whole() {
+async fn recipes_and_settings_are_replaced_as_a_whole() {
     let kitchen = Kitchen::open(1).await;
     let mut recipe = kitchen.get("/v1/recipes/margherita").await.expect(StatusCode::OK);
     assert_eq!(recipe["version"], 1);
@@ -74,7 +74,7 @@ async fn recipes_and_settings_are_read_changed_and_put_back_whole() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn monitoring_sees_that_the_replica_lives_is_ready_and_what_it_counts() {
+async fn monitoring_endpoints_report_health_and_metrics() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("a").await;
     kitchen.post("/v1/orders/a/cancellation", json!({})).await.expect(StatusCode::OK);
@@ -92,7 +92,7 @@ async fn monitoring_sees_that_the_replica_lives_is_ready_and_what_it_counts() {
         "# TYPE brigade_http_requests_total counter",
         "# TYPE brigade_http_request_duration_seconds histogram",
     ] {
-        assert!(metrics.text.lines().any(|l| l == line), "{line} is not in\n{}", metrics.text);
+        assert!(metrics.text.lines().any(|l| l == line), "this line is missing: {line}\n{}", metrics.text);
     }
     let applied = metrics.text.lines().find_map(|l| l.strip_prefix("brigade_raft_applied_index "));
     assert!(applied.unwrap().parse::<u64>().unwrap() > 1);

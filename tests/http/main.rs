@@ -1,4 +1,4 @@
-//! The HTTP API and the operator's command line over real replicas, sockets and disks, without devices.
+//! Tests the HTTP API and the operator's command line with real replicas, sockets and disks, but without devices.
 
 mod access;
 mod audit;

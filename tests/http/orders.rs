@@ -1,4 +1,4 @@
-//! Placing, showing, listing and ending orders.
+//! Tests the routes that place, show, list, cancel and collect orders.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use tower::ServiceExt;
 use crate::support::{Kitchen, ask, client, send, sources};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_is_created_once_and_shown_again_when_it_is_repeated() {
+async fn repeated_order_request_creates_only_one_order() {
     let kitchen = Kitchen::open(1).await;
     let body = json!({ "items": ["margherita", "funghi"], "priority": 3, "promise_ms": 600_000 });
     let first = kitchen.put("/v1/orders/table-7", body.clone()).await;
@@ -37,7 +37,7 @@ async fn an_order_is_created_once_and_shown_again_when_it_is_repeated() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_id_with_another_content_is_refused_also_after_the_order_ended() {
+async fn reused_order_id_with_different_content_is_refused() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("a").await;
     let other = json!({ "items": ["funghi"] });
@@ -45,13 +45,13 @@ async fn an_id_with_another_content_is_refused_also_after_the_order_ended() {
     assert_eq!(problem["order"], "a");
     kitchen.post("/v1/orders/a/cancellation", json!({})).await.expect(StatusCode::OK);
     kitchen.put("/v1/orders/a", other).await.problem(422, "idempotency-key-reused");
-    // The same content is the same order, cancelled as it is.
+    // A request with the same content refers to the same order, which stays cancelled.
     let again = kitchen.put("/v1/orders/a", json!({ "items": ["margherita"] })).await.expect(StatusCode::OK);
     assert_eq!(again["status"], "CANCELLED");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn posting_an_order_needs_a_key_which_becomes_its_id() {
+async fn posted_order_requires_idempotency_key_and_uses_it_as_id() {
     let kitchen = Kitchen::open(1).await;
     let url = format!("{}/v1/orders", kitchen.members[&1].api);
     let post = || client().post(&url).json(&json!({ "items": ["diavola"] }));
@@ -64,7 +64,7 @@ async fn posting_an_order_needs_a_key_which_becomes_its_id() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cancelled_order_is_found_in_the_archive_with_its_pizzas_and_history() {
+async fn cancelled_order_is_archived_with_pizzas_and_history() {
     let kitchen = Kitchen::open(1).await;
     let order = kitchen.order("a").await;
     let cancelled = kitchen.post("/v1/orders/a/cancellation", json!({ "reason": "guest left", "actor": "ann" })).await;
@@ -74,7 +74,7 @@ async fn a_cancelled_order_is_found_in_the_archive_with_its_pizzas_and_history()
     assert!(cancelled["ended_at"].is_string() && cancelled["took_ms"].as_i64().unwrap() >= 0, "{cancelled}");
     assert!(cancelled["promised_in_ms"].is_null(), "{cancelled}");
 
-    // Cancelling is repeatable, and DELETE is the same.
+    // A cancellation can be repeated. DELETE has the same effect.
     let again = ask(Method::DELETE, kitchen.url(1, "/v1/orders/a"), None).await.expect(StatusCode::OK);
     assert_eq!(again["number"], order["number"]);
     let history = kitchen.get("/v1/orders/a/history").await.expect(StatusCode::OK);
@@ -86,7 +86,7 @@ async fn a_cancelled_order_is_found_in_the_archive_with_its_pizzas_and_history()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_that_is_not_ready_is_not_collected() {
+async fn order_cannot_be_collected_before_it_is_ready() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("a").await;
     let problem = kitchen.post("/v1/orders/a/collection", json!({})).await.problem(409, "not-ready");
@@ -101,7 +101,7 @@ async fn an_order_that_is_not_ready_is_not_collected() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn pages_show_every_order_once_over_state_and_archive_in_both_directions() {
+async fn paging_in_either_direction_returns_every_order_once() {
     let kitchen = Kitchen::open(1).await;
     for n in 0..25 {
         kitchen.order(&format!("o{n}")).await;
@@ -110,22 +110,22 @@ async fn pages_show_every_order_once_over_state_and_archive_in_both_directions()
         kitchen.post(&format!("/v1/orders/o{n}/cancellation"), json!({})).await.expect(StatusCode::OK);
     }
     for (order, limit) in [("newest", 4), ("oldest", 4), ("newest", 25), ("oldest", 24), ("newest", 1)] {
-        let all = walk(&kitchen, &format!("order={order}&limit={limit}")).await;
+        let all = read_all_pages(&kitchen, &format!("order={order}&limit={limit}")).await;
         assert_eq!(all.len(), 25, "{order} by {limit}");
         assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), 25, "{order} by {limit}");
         let first = if order == "newest" { "o24" } else { "o0" };
         assert_eq!(all[0], first);
     }
-    assert_eq!(walk(&kitchen, "status=ended&limit=5").await.len(), 13);
-    assert_eq!(walk(&kitchen, "status=cancelled&limit=5").await.len(), 13);
-    assert_eq!(walk(&kitchen, "status=open&limit=5").await.len(), 12);
-    assert_eq!(walk(&kitchen, "status=new&limit=5").await.len(), 12);
-    assert_eq!(walk(&kitchen, "status=ready").await.len(), 0);
-    assert_eq!(walk(&kitchen, "status=all&limit=500").await.len(), 25);
+    assert_eq!(read_all_pages(&kitchen, "status=ended&limit=5").await.len(), 13);
+    assert_eq!(read_all_pages(&kitchen, "status=cancelled&limit=5").await.len(), 13);
+    assert_eq!(read_all_pages(&kitchen, "status=open&limit=5").await.len(), 12);
+    assert_eq!(read_all_pages(&kitchen, "status=new&limit=5").await.len(), 12);
+    assert_eq!(read_all_pages(&kitchen, "status=ready").await.len(), 0);
+    assert_eq!(read_all_pages(&kitchen, "status=all&limit=500").await.len(), 25);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_that_ends_while_it_is_read_is_never_missing() {
+async fn order_is_found_while_it_is_being_archived() {
     let kitchen = Kitchen::open(1).await;
     let node = kitchen.members[&1].node.clone();
     let router = Api::router(sources(&node, &CancellationToken::new()));
@@ -140,7 +140,8 @@ async fn an_order_that_ends_while_it_is_read_is_never_missing() {
             })
         });
         join_all(orders.map(|order| node.propose(order, None))).await;
-        // All at once, so that they are applied in one batch: its first orders leave the memory long before it is written.
+        // Cancel all orders at the same time, so that they are applied in one batch. The first orders are removed from memory long before the
+        // batch is written to disk.
         let cancel = |id: &String| Command::CancelOrder { order: id.parse().unwrap(), reason: String::new() };
         let cancelled = ids.iter().map(cancel).collect::<Vec<_>>().into_iter().map(|c| node.propose(c, None));
         let (router, first) = (router.clone(), ids[0].clone());
@@ -160,8 +161,8 @@ async fn an_order_that_ends_while_it_is_read_is_never_missing() {
     }
 }
 
-/// The ids on all pages.
-async fn walk(kitchen: &Kitchen, query: &str) -> Vec<String> {
+/// Reads all pages of a list. Returns the order IDs.
+async fn read_all_pages(kitchen: &Kitchen, query: &str) -> Vec<String> {
     let (mut ids, mut cursor) = (vec![], String::new());
     loop {
         let page = kitchen.get(&format!("/v1/orders?{query}{cursor}")).await.expect(StatusCode::OK);

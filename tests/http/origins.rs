@@ -1,4 +1,4 @@
-//! Which web pages may ask: only those of this kitchen's members.
+//! Tests the API's CORS rules: only web pages served by replicas of the same kitchen may use the API.
 
 use reqwest::{Method, StatusCode};
 use serde_json::json;
@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::support::{Kitchen, client, send};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_of_another_member_may_read_and_post() {
+async fn page_served_by_another_replica_can_read_and_post() {
     let kitchen = Kitchen::without_menu(3).await;
     let origin = kitchen.url(2, "");
     let from = |request: reqwest::RequestBuilder| send(request.header("origin", &origin));
@@ -22,7 +22,7 @@ async fn a_page_of_another_member_may_read_and_post() {
     assert_eq!(allowed.status, StatusCode::NO_CONTENT, "{}", allowed.text);
     assert_eq!(allowed.header("access-control-allow-methods"), "GET, POST");
     assert_eq!(allowed.header("access-control-allow-headers"), "authorization, content-type");
-    // Also by way of a follower.
+    // The page can also use a follower, which forwards the request.
     let follower = kitchen.follower().await;
     let drained =
         from(client().post(kitchen.url(follower, "/v1/kitchen/drain")).json(&json!({ "actor": "ann" }))).await;
@@ -31,7 +31,7 @@ async fn a_page_of_another_member_may_read_and_post() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_of_elsewhere_reads_nothing_and_changes_nothing() {
+async fn page_from_foreign_origin_cannot_read_or_change_anything() {
     let kitchen = Kitchen::without_menu(1).await;
     for origin in ["http://elsewhere.example", "null", "https://127.0.0.1", "file://"] {
         let from = |request: reqwest::RequestBuilder| send(request.header("origin", origin));
@@ -40,11 +40,11 @@ async fn a_page_of_elsewhere_reads_nothing_and_changes_nothing() {
         let asks = client().request(Method::OPTIONS, kitchen.url(1, "/v1/kitchen/drain"));
         let asks = from(asks.header("access-control-request-method", "POST")).await;
         assert!(!asks.headers.contains_key("access-control-allow-origin"), "{origin}");
-        // A form is sent without asking first.
+        // Browsers submit forms without a preflight request.
         from(client().post(kitchen.url(1, "/v1/kitchen/drain"))).await.problem(403, "foreign-origin");
     }
     assert_eq!(kitchen.get("/v1/kitchen").await.expect(StatusCode::OK)["draining"], false);
-    // The page that this replica served may, under whatever name it was asked for.
+    // The replica's own page can change the kitchen, regardless of the host name that the browser uses.
     let own = client().post(kitchen.url(1, "/v1/kitchen/drain")).header("origin", "http://k1.local:7400");
     send(own.header("host", "k1.local:7400")).await.expect(StatusCode::OK);
 }

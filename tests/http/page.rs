@@ -1,13 +1,13 @@
-//! The page for people: what is served, how large it is, and what it names.
+//! Tests the web page for operators: the files, their total size, and the API paths that they use.
 
 use reqwest::{Method, StatusCode};
 
 use crate::support::{Answer, Kitchen, ask, client, send};
 
-/// What a browser may load for the page to work.
+/// Maximum total size of the page and its files, in bytes.
 const BYTES_MAX: usize = 100_000;
 
-/// The page's files, as the page names them: the scripts name each other.
+/// Returns the page and all files that it refers to, by path.
 async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
     let html = kitchen.get("/").await;
     assert_eq!((html.status, html.header("content-type")), (StatusCode::OK, "text/html; charset=utf-8"));
@@ -25,7 +25,7 @@ async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_page_is_small_whole_and_needs_nothing_from_elsewhere() {
+async fn page_is_small_and_loads_nothing_from_other_servers() {
     let kitchen = Kitchen::without_menu(1).await;
     let files = files(&kitchen).await;
     assert!(files.iter().map(|(_, file)| file.text.len()).sum::<usize>() < BYTES_MAX);
@@ -39,10 +39,10 @@ async fn the_page_is_small_whole_and_needs_nothing_from_elsewhere() {
             _ => "text/html; charset=utf-8",
         };
         assert_eq!(file.header("content-type"), kind, "{path}");
-        // Neither a scheme nor a style reaches outside; the one address is the name of SVG's elements.
+        // No file may load anything from another server. The only permitted URL is the SVG namespace.
         let text = file.text.replace("http://www.w3.org/2000/svg", "");
         for outside in ["http:", "https:", "url(", "@import", "eval(", "innerHTML"] {
-            assert!(!text.contains(outside), "{path} has {outside}");
+            assert!(!text.contains(outside), "{path} contains `{outside}`");
         }
         for imported in file.text.split("from \"./").skip(1).filter_map(|rest| rest.split('"').next()) {
             assert!(files.iter().any(|(path, _)| *path == format!("/page/{imported}")), "{imported} is not preloaded");
@@ -51,7 +51,7 @@ async fn the_page_is_small_whole_and_needs_nothing_from_elsewhere() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_file_that_a_browser_has_is_not_sent_again() {
+async fn unchanged_file_is_not_sent_again() {
     let kitchen = Kitchen::without_menu(1).await;
     for (path, file) in files(&kitchen).await {
         assert_eq!(file.header("cache-control"), "no-cache");
@@ -63,8 +63,8 @@ async fn a_file_that_a_browser_has_is_not_sent_again() {
     }
 }
 
-/// `/v1/orders/${id}/cancellation` as a path with some id; the query is cut off.
-fn paths_named_in(script: &str) -> Vec<String> {
+/// Returns the API paths in a script, without their queries. Replaces placeholders such as `${id}` with an ID.
+fn api_paths_in(script: &str) -> Vec<String> {
     let path = |rest: &str| {
         let end = rest.find(['"', '`', '?']).unwrap_or(rest.len());
         let mut path = "/v1/".to_owned();
@@ -80,16 +80,16 @@ fn paths_named_in(script: &str) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_path_that_the_page_names_is_a_route() {
+async fn every_api_path_in_page_exists() {
     let kitchen = Kitchen::without_menu(1).await;
-    let mut named = 0;
+    let mut count = 0;
     for (file, script) in files(&kitchen).await {
-        for path in paths_named_in(&script.text) {
-            // OPTIONS tells a path without methods of its own from one that does not exist.
+        for path in api_paths_in(&script.text) {
+            // An OPTIONS request returns 405 (method not allowed) for an existing path, and 404 for an unknown one.
             let answer = ask(Method::OPTIONS, kitchen.url(1, &path), None).await;
-            assert_eq!(answer.status, StatusCode::METHOD_NOT_ALLOWED, "{file} names {path}: {}", answer.text);
-            named += 1;
+            assert_eq!(answer.status, StatusCode::METHOD_NOT_ALLOWED, "{file} uses {path}: {}", answer.text);
+            count += 1;
         }
     }
-    assert!(named > 20, "the page names {named} paths only: is this test blind?");
+    assert!(count > 20, "only {count} paths found in the page");
 }

@@ -1,4 +1,4 @@
-//! A person's word that a pizza is bad, over HTTP and at the command line. The line is three devices that say that they are there.
+//! Tests reporting bad pizzas over HTTP and on the command line. The kitchen has three devices, which only report that they are idle.
 
 use brigade::kitchen::device::actions_of;
 use brigade::kitchen::{ActionFact, Command, Condition, DeviceId, DeviceKind, Facts, Mode, Report};
@@ -23,8 +23,8 @@ fn facts(kind: DeviceKind) -> Facts {
     }
 }
 
-/// Puts somebody in charge, and gives him a robot before the oven, an oven, and a robot after it.
-async fn man_the_line(kitchen: &Kitchen) {
+/// Puts the node in charge, and registers a before-oven robot, an oven and an after-oven robot.
+async fn register_devices(kitchen: &Kitchen) {
     let node = &kitchen.members[&1].node;
     let (epoch, _) = node.take_charge(1).await.unwrap();
     let propose = async |command| drop(node.propose(command, Some(epoch)).await.unwrap());
@@ -52,25 +52,25 @@ async fn man_the_line(kitchen: &Kitchen) {
     }
 }
 
-/// An order whose only pizza is being prepared: its path.
-async fn begun(kitchen: &Kitchen) -> String {
+/// Places an order with one pizza, and checks that it is being prepared. Returns the pizza's path.
+async fn start_pizza(kitchen: &Kitchen) -> String {
     let order = kitchen.order("a").await;
     assert_eq!(order["pizzas"][0]["state"], "PREPPING", "{order}");
     format!("/v1/pizzas/{}", order["pizzas"][0]["id"].as_str().unwrap())
 }
 
-fn said(reason: &str) -> Value {
+fn report(reason: &str) -> Value {
     json!({ "actor": "ann", "reason": reason })
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_bad_pizza_is_made_again_once_and_whose_word_it_was_is_shown() {
+async fn pizza_reported_as_bad_is_remade_once() {
     let kitchen = Kitchen::open(1).await;
-    man_the_line(&kitchen).await;
-    let bad = begun(&kitchen).await;
-    let remade = kitchen.post(&format!("{bad}/remake"), said("wrong topping")).await.expect(StatusCode::OK);
+    register_devices(&kitchen).await;
+    let bad = start_pizza(&kitchen).await;
+    let remade = kitchen.post(&format!("{bad}/remake"), report("wrong topping")).await.expect(StatusCode::OK);
     assert!(remade["id"].as_str().unwrap().ends_with(".0.1"), "{remade}");
-    let again = kitchen.post(&format!("{bad}/remake"), said("wrong topping")).await.expect(StatusCode::OK);
+    let again = kitchen.post(&format!("{bad}/remake"), report("wrong topping")).await.expect(StatusCode::OK);
     assert_eq!(again["id"], remade["id"]);
     let bad = kitchen.get(&bad).await.expect(StatusCode::OK);
     assert_eq!((&bad["state"], &bad["discarded"]), (&json!("DISCARDED"), &json!("JUDGED_BAD")));
@@ -78,31 +78,31 @@ async fn a_bad_pizza_is_made_again_once_and_whose_word_it_was_is_shown() {
     let order = kitchen.get("/v1/orders/a").await.expect(StatusCode::OK);
     assert_eq!((&order["status"], &order["pizzas"][0]["id"]), (&json!("IN_PROGRESS"), &remade["id"]));
     assert_eq!(order["discarded"].as_array().unwrap().len(), 1);
-    // What replaces it waits for the robot, which has not proven that the bad one is over.
-    let waiting = kitchen.post(&format!("/v1/pizzas/{}/remake", remade["id"].as_str().unwrap()), said("too")).await;
+    // The new pizza can't be remade, because it is still waiting: the robot has not confirmed yet that it has stopped working on the bad one.
+    let waiting = kitchen.post(&format!("/v1/pizzas/{}/remake", remade["id"].as_str().unwrap()), report("too")).await;
     assert_eq!(waiting.problem(409, "nothing-to-remake")["state"], "QUEUED");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_remake_needs_a_pizza_a_name_and_a_reason() {
+async fn remake_requires_pizza_actor_and_reason() {
     let kitchen = Kitchen::open(1).await;
-    man_the_line(&kitchen).await;
-    let bad = format!("{}/remake", begun(&kitchen).await);
-    for body in [json!({}), json!({ "actor": "ann" }), json!({ "actor": " ", "reason": "x" }), said(" ")] {
+    register_devices(&kitchen).await;
+    let bad = format!("{}/remake", start_pizza(&kitchen).await);
+    for body in [json!({}), json!({ "actor": "ann" }), json!({ "actor": " ", "reason": "x" }), report(" ")] {
         kitchen.post(&bad, body).await.problem(422, "invalid");
     }
-    kitchen.post(&bad, said(&"x".repeat(201))).await.problem(422, "invalid");
-    kitchen.post("/v1/pizzas/999.0.0/remake", said("x")).await.problem(404, "unknown-pizza");
-    kitchen.post("/v1/pizzas/nonsense/remake", said("x")).await.problem(400, "bad-id");
+    kitchen.post(&bad, report(&"x".repeat(201))).await.problem(422, "invalid");
+    kitchen.post("/v1/pizzas/999.0.0/remake", report("x")).await.problem(404, "unknown-pizza");
+    kitchen.post("/v1/pizzas/nonsense/remake", report("x")).await.problem(400, "bad-id");
     kitchen.post("/v1/orders/a/cancellation", json!({})).await.expect(StatusCode::OK);
-    kitchen.post(&bad, said("x")).await.problem(409, "nothing-to-remake");
+    kitchen.post(&bad, report("x")).await.problem(409, "nothing-to-remake");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_bad_pizza_is_made_again_at_the_command_line() {
+async fn bad_pizza_can_be_remade_from_command_line() {
     let kitchen = Kitchen::open(1).await;
-    man_the_line(&kitchen).await;
-    let bad = begun(&kitchen).await;
+    register_devices(&kitchen).await;
+    let bad = start_pizza(&kitchen).await;
     let pizza = bad.rsplit('/').next().unwrap();
     let api = &kitchen.members[&1].api;
     let shown = crate::ctl::ctl(api, &["orders", "remake", pizza, "--reason", "fell down"]).await.unwrap();

@@ -1,4 +1,4 @@
-//! A kitchen of one or three replicas behind their APIs, in one process, and a client that checks every answer.
+//! Runs the replicas of a kitchen and their APIs in the test's process, and provides a client that checks every response.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -7,7 +7,7 @@ use brigade::http::{Api, ClusterInfo, Limits, Sources, access, serve};
 use brigade::kitchen::recipe::built_in_menu;
 use brigade::kitchen::{Command, Epoch, NodeId, Rules};
 use brigade::leader;
-use brigade::leader::backend_sync::Terms;
+use brigade::leader::backend_sync::ChangeLimits;
 use brigade::raft::{Options, Peer, RaftNode, server};
 use brigade::tls::Dialer;
 use reqwest::{Method, StatusCode};
@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::description;
 
-/// A replica that runs.
+/// A running replica.
 pub struct Member {
     pub node: RaftNode,
     pub api: String,
@@ -28,14 +28,14 @@ pub struct Member {
     tasks: Vec<JoinHandle<std::io::Result<()>>>,
 }
 
-/// The replicas of one kitchen.
+/// The replicas of a kitchen.
 pub struct Kitchen {
     pub members: BTreeMap<NodeId, Member>,
     _dir: TempDir,
 }
 
 impl Kitchen {
-    /// `size` replicas, one of which leads, with the built-in menu.
+    /// Starts `size` replicas with the built-in menu, and waits for a leader.
     pub async fn open(size: u64) -> Self {
         let kitchen = Self::without_menu(size).await;
         for recipe in built_in_menu() {
@@ -52,7 +52,7 @@ impl Kitchen {
         Self::with_access(size, access::Options::open()).await
     }
 
-    /// One without a menu whose API is for those who may use it.
+    /// Starts a kitchen without a menu, with the given access options.
     pub async fn with_access(size: u64, access: access::Options) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let mut sockets = BTreeMap::new();
@@ -67,7 +67,7 @@ impl Kitchen {
         let mut members = BTreeMap::new();
         for (id, (peer, api)) in sockets {
             let mut options = Options::new("test", id, dir.path().join(id.to_string()), peers.clone());
-            // Generous for a machine that runs many tests at once.
+            // Use long timeouts, because many tests may be running at the same time.
             (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (100, 400, 800);
             options.propose_limit = Duration::from_secs(2);
             members.insert(id, start(options, peer, api, access.clone()).await);
@@ -82,7 +82,7 @@ impl Kitchen {
         kitchen
     }
 
-    /// The replica that leads, with its majority.
+    /// Waits for a leader that has recently been confirmed by a majority. Returns its node ID.
     pub async fn leader(&self) -> NodeId {
         wait_for("a leader", || {
             let mut members = self.members.iter();
@@ -92,7 +92,7 @@ impl Kitchen {
         .await
     }
 
-    /// A replica that follows, and knows whom.
+    /// Waits for a follower that knows the leader. Returns its node ID.
     pub async fn follower(&self) -> NodeId {
         let leader = self.leader().await;
         wait_for("a follower", || {
@@ -102,9 +102,9 @@ impl Kitchen {
         .await
     }
 
-    /// Ends a replica: its database is closed, its ports are free.
+    /// Stops a replica, and waits until its database is closed and its ports are free.
     pub async fn stop(&mut self, id: NodeId) {
-        let member = self.members.remove(&id).expect("it runs");
+        let member = self.members.remove(&id).expect("the replica is running");
         member.stop.cancel();
         member.node.shutdown().await;
         for task in member.tasks {
@@ -118,7 +118,7 @@ impl Kitchen {
     }
 
     fn first(&self, path: &str) -> String {
-        self.url(*self.members.keys().next().expect("a replica runs"), path)
+        self.url(*self.members.keys().next().expect("a replica is running"), path)
     }
 
     pub async fn get(&self, path: &str) -> Answer {
@@ -139,7 +139,7 @@ impl Kitchen {
     }
 }
 
-/// A database that is open when the process ends makes it crash now and then: every replica is closed, also when a test fails.
+/// Stops all replicas, even if a test fails. Otherwise, the process could crash on exit, because a database would still be open.
 impl Drop for Kitchen {
     fn drop(&mut self) {
         let ids: Vec<NodeId> = self.members.keys().copied().collect();
@@ -166,9 +166,9 @@ async fn start(options: Options, peer: TcpListener, api: TcpListener, access: ac
     Member { node, api: url, stop, tasks }
 }
 
-/// Hands over whenever it is asked, as a tenure does.
-fn grant_wishes(node: &RaftNode) -> mpsc::Sender<leader::Wish> {
-    let (wish, mut wishes) = mpsc::channel::<leader::Wish>(4);
+/// Returns a channel for transfer requests, and carries them out. Normally, the node in charge does this.
+fn transfer_on_request(node: &RaftNode) -> mpsc::Sender<leader::HandOverRequest> {
+    let (wish, mut wishes) = mpsc::channel::<leader::HandOverRequest>(4);
     let node = node.clone();
     tokio::spawn(async move {
         while let Some(wish) = wishes.recv().await {
@@ -178,23 +178,23 @@ fn grant_wishes(node: &RaftNode) -> mpsc::Sender<leader::Wish> {
     wish
 }
 
-/// What an API of this replica shows; nobody is in charge.
+/// Returns the data sources for a replica's API. They report that no node is in charge.
 pub fn sources(node: &RaftNode, stop: &CancellationToken) -> Sources {
     let status = leader::Status { node: node.node_id(), ..leader::Status::default() };
     Sources {
         dialer: Dialer::plain(),
-        wish: grant_wishes(node),
+        wish: transfer_on_request(node),
         node: node.clone(),
         leader: watch::Sender::new(status).subscribe(),
         cluster: ClusterInfo { kitchen: "test-kitchen".to_owned(), version: "0.0.0".to_owned() },
         access: access::Options::open(),
-        polled: Some(Terms { margin_ms: 0, accept_configuration: true }),
+        polled: Some(ChangeLimits { margin_ms: 0, accept_configuration: true }),
         more_metrics: Some(std::sync::Arc::new(brigade::telemetry::record())),
         stop: stop.clone(),
     }
 }
 
-/// An answer as it came.
+/// A response from the API.
 pub struct Answer {
     pub status: StatusCode,
     pub headers: reqwest::header::HeaderMap,
@@ -202,14 +202,14 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// The content, if the status is this one.
+    /// Asserts that the response has the given status. Returns its body.
     #[track_caller]
     pub fn expect(self, status: StatusCode) -> Value {
         assert_eq!(self.status, status, "{}", self.text);
         serde_json::from_str(&self.text).unwrap()
     }
 
-    /// The problem, if it is one of this type and status.
+    /// Asserts that the response is a problem document with the given status and type. Returns the document.
     #[track_caller]
     pub fn problem(self, status: u16, word: &str) -> Value {
         assert_eq!(self.header("content-type"), "application/problem+json", "{}", self.text);
@@ -235,7 +235,7 @@ pub async fn ask(method: Method, url: String, body: Option<Value>) -> Answer {
     send(request).await
 }
 
-/// Sends a request; the answer keeps to the API's description.
+/// Sends a request, and checks that the response matches the API's description.
 pub async fn send(request: reqwest::RequestBuilder) -> Answer {
     let (client, request) = request.build_split();
     let request = request.unwrap();
@@ -248,14 +248,14 @@ pub async fn send(request: reqwest::RequestBuilder) -> Answer {
     answer
 }
 
-/// The first Some that `condition` gives; fails after half a minute.
+/// Calls `condition` repeatedly until it returns a value. Panics after 30 s; `what` completes the message "timed out waiting for …".
 pub async fn wait_for<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
-    let given_up = Instant::now() + Duration::from_secs(30);
+    let deadline = Instant::now() + Duration::from_secs(30);
     loop {
         if let Some(value) = condition() {
             return value;
         }
-        assert!(Instant::now() < given_up, "waited in vain for: {what}");
+        assert!(Instant::now() < deadline, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }

@@ -1,6 +1,7 @@
-"""The Debian package, installed in a Debian of its own: run.py PACKAGE FOLDER. Needs root, for chroot.
+"""Tests the Debian package in a separate Debian system: run.py PACKAGE FOLDER. Requires root for chroot.
 
-Nothing runs after the installation; a controller runs with the unit's own command line as its user; a purge leaves data and takes the rest.
+Installing the package must not enable any systemd unit. A controller must work with the command line and user from its unit. A purge must keep
+the data, and remove everything else.
 """
 
 import os
@@ -15,7 +16,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "compose"))
 from engine import install, run
 from images import mirror
 
-# The highest exposure that systemd may find, in tenths.
+# Maximum exposure level in the report from `systemd-analyze security`, in tenths.
 EXPOSURE_MAX = 20
 NODE = """kitchen = "k1"
 node = 1
@@ -37,7 +38,7 @@ def free_ports(count):
 
 
 class Machine:
-    """A Debian without anything of ours."""
+    """A minimal Debian system in a directory."""
 
     def __init__(self, folder):
         self.root = os.path.join(os.path.abspath(folder), "root")
@@ -66,7 +67,7 @@ class Machine:
 
 
 def command(machine, unit, key):
-    """What a unit runs."""
+    """Returns a command line from a systemd unit."""
     with open(machine.path(f"/usr/lib/systemd/system/{unit}")) as file:
         return next(line.split("=", 1)[1].split() for line in file if line.startswith(f"{key}="))
 
@@ -82,24 +83,24 @@ def units(machine):
 
 
 def controller(machine):
-    """As the unit does it, without systemd."""
+    """Runs a controller with the unit's command line and user, but without systemd."""
     broker, peer, api = free_ports(3)
     machine.write("/etc/brigade/node.toml", NODE.format(broker=broker, peer=peer, api=api))
-    # What StateDirectory= does.
+    # Create the data directory as `StateDirectory=` does.
     machine.do("install", "-d", "-o", "brigade", "-g", "brigade", "-m", "0700", "/var/lib/brigade")
     checked = machine.do(*command(machine, "brigade.service", "ExecStartPre"), user="brigade")
-    assert "is good" in checked.stdout, checked.stdout
+    assert "is valid" in checked.stdout, checked.stdout
     words = ["chroot", "--userspec=brigade:brigade", machine.root, *command(machine, "brigade.service", "ExecStart")]
     with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
         until = time.monotonic() + 60
         healthy = lambda: machine.do("brigade", "health", f"http://127.0.0.1:{api}", check=False, user="brigade").returncode == 0
         try:
             while not healthy():
-                assert process.poll() is None and time.monotonic() < until, "the controller is not well"
+                assert process.poll() is None and time.monotonic() < until, "the controller did not become healthy"
                 time.sleep(0.2)
             path = machine.path("/var/lib/brigade/admin-token")
             while not os.path.exists(path):
-                assert time.monotonic() < until, "no admin's token was drawn"
+                assert time.monotonic() < until, "the controller created no admin token"
                 time.sleep(0.1)
             token = os.stat(path)
             assert token.st_mode & 0o777 == 0o600, oct(token.st_mode)
@@ -124,7 +125,7 @@ def main(package, folder):
     machine.write("/etc/brigade/environment", "BRIGADE_LOG__FORMAT=json\n")
     machine.install(package)
     with open(machine.path("/etc/brigade/environment")) as file:
-        assert file.read() == "BRIGADE_LOG__FORMAT=json\n", "an update changed what an operator wrote"
+        assert file.read() == "BRIGADE_LOG__FORMAT=json\n", "an upgrade changed a configuration file"
     machine.do("dpkg", "--remove", "brigade")
     assert os.path.exists(machine.path("/etc/brigade/environment")) and not os.path.exists(machine.path("/usr/bin/brigade"))
     machine.do("dpkg", "--purge", "brigade")
@@ -132,7 +133,7 @@ def main(package, folder):
     assert os.path.exists(machine.path("/var/lib/brigade/admin-token")) and os.path.exists(machine.path("/etc/brigade/node.toml"))
     shutil.rmtree(machine.root)
     size = os.path.getsize(package) / 1e6
-    print(f"{os.path.basename(package)} ({size:.1f} MB): installed, run as its unit does, brought up to date, removed and purged; data and node.toml stayed")
+    print(f"{os.path.basename(package)} ({size:.1f} MB): installed, started with its unit's command line, upgraded, removed and purged; the data and node.toml were kept")
 
 
 if __name__ == "__main__":

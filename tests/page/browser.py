@@ -1,4 +1,4 @@
-"""A Chromium without a window, steered over the DevTools protocol. Needs the packages chromium and python3-websocket."""
+"""Controls a headless Chromium over the DevTools protocol. Requires the packages chromium and python3-websocket."""
 
 import base64
 import json
@@ -12,7 +12,7 @@ import websocket
 
 
 class Browser:
-    """One page. Ends with its `with` block."""
+    """A browser with one page. It is closed at the end of the `with` block."""
 
     def __init__(self, width=1600, height=1200):
         self.profile = tempfile.mkdtemp(prefix="brigade-page-")
@@ -35,7 +35,7 @@ class Browser:
         shutil.rmtree(self.profile, ignore_errors=True)
 
     def _address(self):
-        """Chromium writes the port that it chose into its profile."""
+        """Returns the DevTools address of the page. Chromium chooses the port, and writes it to a file in its profile."""
         until = time.monotonic() + 60
         while time.monotonic() < until:
             try:
@@ -58,7 +58,7 @@ class Browser:
             self._note(said)
 
     def _note(self, said):
-        """Scripts that throw and a policy that is broken are faults. A replica that does not answer is not: the test kills it."""
+        """Records script errors and policy violations. Ignores failed requests, because the tests kill replicas."""
         entry = said.get("params", {}).get("entry", {})
         if said.get("method") == "Runtime.exceptionThrown":
             self.faults.append(said["params"]["exceptionDetails"])
@@ -75,19 +75,19 @@ class Browser:
         self.call("Page.navigate", url=url)
 
     def run(self, script):
-        """The value of an expression in the page."""
+        """Evaluates an expression in the page, and returns its value."""
         answer = self.call("Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True)
         assert "exceptionDetails" not in answer, answer["exceptionDetails"]
         return answer["result"].get("value")
 
     def wait_for(self, what, script, limit_s=30):
-        """Seconds until the expression was true."""
+        """Waits until an expression in the page is true. Returns the waiting time in seconds."""
         begun = time.monotonic()
         while time.monotonic() - begun < limit_s:
             if self.run(script):
                 return time.monotonic() - begun
             time.sleep(0.02)
-        raise TimeoutError(f"waited {limit_s} s in vain for: {what}")
+        raise TimeoutError(f"timed out after {limit_s} s: {what}")
 
     def key(self, name):
         code = {"Tab": 9, "Enter": 13, "Escape": 27}.get(name) or ord(name.upper())

@@ -1,4 +1,4 @@
-"""A demo kitchen for the browser, its processes, and its API."""
+"""Runs a demo kitchen for testing its APIs and pages, and gives access to its processes."""
 
 import contextlib
 import json
@@ -20,9 +20,10 @@ def request(url, body=None, method=None, token=None, key=None):
 
 
 class Kitchen:
-    """`brigade demo --closed` with its three replicas, which ask for tokens as a site does. Ends with its `with` block.
+    """Runs `brigade demo --closed` for a `with` block. Its three replicas require tokens, as at a real site.
 
-    The demo ends itself when a process dies that it did not kill, until its own orders are done. So it gets one, and the rest is placed here.
+    The demo exits if one of its processes is killed while its own orders are open. So the demo places only one order, and this class places the
+    others.
     """
 
     def __init__(self, program, orders=40, speed=10):
@@ -32,13 +33,13 @@ class Kitchen:
         for line in self.process.stderr:
             if found := re.findall(r"http://\S+", line):
                 self.apis = dict(enumerate(found, start=1))
-            if "stays open" in line:
+            if "keeps running" in line:
                 break
         assert self.apis, "the demo did not start"
-        # The next line names the file of the admin's token.
+        # The next line contains the path of the file with the admin token.
         with open(re.search(r"--token-file (\S+)", self.process.stderr.readline())[1]) as file:
             self.token = file.read()
-        # Promised soon, and overtaken by all others: it will be late.
+        # This order is due soon, but has the lowest priority, so it will be late.
         self.put("/v1/orders/table-0", {"items": ["margherita"] * 4, "promise_ms": 20_000, "priority": -10})
         menu = [recipe["id"] for recipe in self.get("/v1/recipes")["items"]]
         for n in range(orders):
@@ -65,7 +66,7 @@ class Kitchen:
         return self.ask("/v1/tokens", {"name": name, "role": role}, key=name)["token"]
 
     def ask(self, path, body=None, method=None, key=None):
-        """Of any replica that answers."""
+        """Sends a request to one replica after another until one responds."""
         for api in self.apis.values():
             try:
                 return request(api + path, body, method, self.token, key)
@@ -73,7 +74,7 @@ class Kitchen:
                 raise AssertionError(f"{path}: {error.read().decode()}") from error
             except OSError:
                 continue
-        raise TimeoutError(f"no replica answers {path}")
+        raise TimeoutError(f"no replica responds to {path}")
 
     def in_charge(self):
         until = time.monotonic() + 30
@@ -82,17 +83,17 @@ class Kitchen:
                 if charge := self.get("/v1/kitchen")["in_charge"]:
                     return charge["node"]
             except AssertionError:
-                pass  # Nobody leads yet.
+                pass  # There is no leader yet.
             time.sleep(0.1)
-        raise TimeoutError("nobody is in charge")
+        raise TimeoutError("no replica is in charge after 30 s")
 
     def kill(self, words):
-        """SIGKILL to the one child of the demo whose command line has these words."""
+        """Kills (SIGKILL) the demo's child process whose command line contains these words."""
         os.kill(self.child(words)[0], signal.SIGKILL)
 
     @contextlib.contextmanager
     def stopped(self, node):
-        """A replica that stands still, for a `with` block."""
+        """Suspends a replica for the duration of a `with` block."""
         pid, _ = self.child(f"node{node}.toml")
         os.kill(pid, signal.SIGSTOP)
         try:
@@ -101,13 +102,13 @@ class Kitchen:
             os.kill(pid, signal.SIGCONT)
 
     def twin(self):
-        """The same devices a second time, as if somebody had copied their configuration. The caller ends the process."""
+        """Starts the same devices a second time, as if somebody had copied their configuration. The caller must stop the process."""
         _, command = self.child("brigade device")
         return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     @contextlib.contextmanager
     def person(self, name):
-        """The tablet of a person who works after the oven, in front of the demo's simulated ovens: its address, for a `with` block."""
+        """Serves the tablet page for a person who replaces an after-oven robot, for the duration of a `with` block. Yields the page's URL."""
         _, command = self.child("brigade device")
         where = [part for n, word in enumerate(command) if word in ("--kitchen", "--broker") for part in command[n:n + 2]]
         command = [command[0], "human", "--id", name, "--listen", "127.0.0.1:0", "--simulated", *where]
@@ -118,7 +119,7 @@ class Kitchen:
                 process.terminate()
 
     def child(self, words):
-        """Process id and command line."""
+        """Returns the process ID and command line of the demo's child whose command line contains these words."""
         tasks = f"/proc/{self.process.pid}/task"
         for thread in os.listdir(tasks):
             with open(f"{tasks}/{thread}/children") as file:
@@ -128,4 +129,4 @@ class Kitchen:
                     command = file.read().split("\0")[:-1]
                 if words in " ".join([os.path.basename(command[0]), *command[1:]]) if command else False:
                     return int(pid), command
-        raise AssertionError(f"no process of the demo has {words!r}")
+        raise AssertionError(f"the demo has no process with {words!r} in its command line")

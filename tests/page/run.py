@@ -1,7 +1,6 @@
-"""The page in a real Chromium: run.py PROGRAM FOLDER. Kills the leader that served the page, and sees the page go on without a reload.
+"""Tests the web page in a real Chromium: run.py PROGRAM FOLDER. If the leader that served the page dies, the page must continue without a reload.
 
-Screenshots go to FOLDER, for a person to look at. Figures are printed; the page must keep to its limits on a machine that does
-nothing else.
+The test stores screenshots in FOLDER, and prints its measurements. On an otherwise idle machine, they must stay within the limits below.
 """
 
 import contextlib
@@ -17,15 +16,15 @@ FIRST_PAINT_MS_MAX = 300
 BYTES_MAX = 100_000
 BEHIND_MS_MAX = 1_000
 UPDATES_PER_S = 60
-# On a tablet of 10 inches with 1280 x 800 points a letter of this size is read from two metres.
+# On a 10-inch tablet with 1280 x 800 pixels, letters of this size can be read from a distance of two metres.
 WALL_PX_MIN = 34
 
 LOADED = """performance.getEntriesByType('resource').filter(e => /\\.(js|css)$/.test(e.name)).reduce((sum, e) => sum + e.transferSize,
   performance.getEntriesByType('navigation')[0].transferSize)"""
 
 
-def say(what, dialog_reason):
-    """Fills the open dialog and confirms it."""
+def confirm_dialog(what, dialog_reason):
+    """Returns a script that fills in the open dialog and confirms it."""
     return f"""(() => {{
         const dialog = document.getElementById("dialog");
         if (!dialog.open) throw new Error("no dialog is open");
@@ -44,48 +43,49 @@ def press(text):
 def type_token(token):
     return f"""(() => {{
         const door = document.getElementById("door");
-        if (!door.open) throw new Error("nobody asks for a token");
+        if (!door.open) throw new Error("the token dialog is not open");
         door.querySelector("[name=token]").value = "{token}";
         door.querySelector("button[type=submit]").click();
     }})()"""
 
 
-def at_the_door(browser, kitchen, folder):
-    """Without a token nothing is shown; a viewer sees the line and no button that acts; leaving forgets the token."""
+def check_access(browser, kitchen, folder):
+    """Checks access: without a token, the page shows no data. Viewers can't change anything. If the token is revoked, the page asks for a new one."""
     browser.open(kitchen.apis[kitchen.in_charge()])
     asks = "document.getElementById('door')?.open"
-    browser.wait_for("a token is asked for", asks)
+    browser.wait_for("the page asks for a token", asks)
     browser.shoot(f"{folder}/door.png")
     assert browser.run("document.querySelector('.device') === null && brigade.store.kitchen === undefined")
     browser.run(type_token("brigade_mistyped"))
-    browser.wait_for("it is refused", "document.querySelector('#door [role=alert]')?.textContent.includes('not good')")
+    browser.wait_for("the page refuses an invalid token", "document.querySelector('#door [role=alert]')?.textContent.includes('not valid')")
     browser.run(type_token(kitchen.add_token("wall-screen", "viewer")))
-    browser.wait_for("the line", "document.querySelector('.device') !== null && brigade.link.state === 'live'")
-    browser.wait_for("who it is", "document.getElementById('head').textContent.includes('wall-screen')")
-    acting = "[...document.querySelectorAll('button')].filter(b => !b.disabled && /Hold|Cancel|Take|Hand over|Zones/.test(b.textContent)).map(b => b.textContent)"
+    browser.wait_for("the page shows the devices", "document.querySelector('.device') !== null && brigade.link.state === 'live'")
+    browser.wait_for("the page shows the token's name", "document.getElementById('head').textContent.includes('wall-screen')")
+    acting = "[...document.querySelectorAll('button')].filter(b => !b.disabled && /Hold|Cancel|new orders|Put in charge|Zones/.test(b.textContent)).map(b => b.textContent)"
     assert browser.run(acting) == [], browser.run(acting)
     browser.run("document.querySelector('.device-name').click()")
     assert browser.run("document.querySelectorAll('#dialog input, #dialog button[type=submit]').length") == 0
     browser.shoot(f"{folder}/viewer.png")
     kitchen.ask("/v1/tokens/wall-screen", method="DELETE")
-    browser.wait_for("the revoked token is asked for again", asks)
+    browser.wait_for("the page asks for a new token after the revocation", asks)
     browser.run("sessionStorage.clear()")
     browser.open("about:blank")
     browser.open(kitchen.apis[kitchen.in_charge()])
-    browser.wait_for("a token is asked for", asks)
+    browser.wait_for("the page asks for a token", asks)
     browser.run(type_token(kitchen.token))
     browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live'")
-    browser.wait_for("what an admin may do", f"{acting}.length > 3")
-    print("at the door: asked for a token, took one, lost it, and took another")
+    browser.wait_for("the page shows an admin's buttons", f"{acting}.length > 3")
+    print("access: the page asked for a token, accepted one, noticed its revocation, and accepted another")
 
 
-def hold_a_key(browser, kitchen):
-    """Each replica's page has a tab's memory of its own."""
+def store_admin_token(browser, kitchen):
+    """Stores the admin token for the pages of all replicas, because each replica has its own session storage."""
     browser.call("Page.addScriptToEvaluateOnNewDocument", source=f"if (location.host) sessionStorage.setItem('brigade-token', '{kitchen.token}')")
 
 
-def load(browser, url):
-    """First paint and bytes, over a few visits with an empty cache: the best is what the page costs, the rest is the machine."""
+def loads_quickly(browser, url):
+    """Loads the page without a cache. Returns true if its first paint and its size are within their limits. Uses the fastest of several attempts,
+    because other processes can cause delays."""
     paints = []
     browser.call("Network.setCacheDisabled", cacheDisabled=True)
     for _ in range(5):
@@ -95,11 +95,11 @@ def load(browser, url):
         paints.append(browser.run("performance.getEntriesByName('first-contentful-paint')[0].startTime"))
     size = browser.run(LOADED)
     paints.sort()
-    print(f"first paint: {paints[0]:.0f} ms at best, {paints[2]:.0f} ms in the middle; loaded: {size} bytes")
-    assert paints[0] < FIRST_PAINT_MS_MAX and size < BYTES_MAX
+    print(f"first paint: {paints[0]:.0f} ms at best, {paints[2]:.0f} ms median; size: {size} bytes")
+    return paints[0] < FIRST_PAINT_MS_MAX and size < BYTES_MAX
 
 
-def pictures(browser, folder, name):
+def shoot_all_sizes(browser, folder, name):
     browser.run("scrollTo(0, 0)")
     for scheme in ["light", "dark"]:
         browser.colours(scheme)
@@ -113,26 +113,26 @@ def pictures(browser, folder, name):
     browser.size(1600, 1400)
 
 
-def goes_on(browser, kitchen):
-    """The replica that served the page and leads dies."""
+def check_failover(browser, kitchen):
+    """Kills the leader, which has served the page. The page must continue with another replica."""
     killed = kitchen.in_charge()
     browser.open(kitchen.apis[killed])
     browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live'")
-    browser.wait_for("it knows the others", "brigade.store.ready.size === 3")
+    browser.wait_for("the page knows all three replicas", "brigade.store.ready.size === 3")
     browser.run("globalThis.mark = 'not reloaded'")
     kitchen.kill(f"node{killed}.toml")
-    took_s = browser.wait_for("another replica's stream", "brigade.link.moves > 0 && brigade.link.state === 'live'")
-    charge_s = browser.wait_for("the page names who is in charge now", f"/Replica [^{killed}] is in charge/.test(document.body.textContent)")
+    took_s = browser.wait_for("the page reads from another replica", "brigade.link.moves > 0 && brigade.link.state === 'live'")
+    charge_s = browser.wait_for("the page shows the new replica in charge", f"/Replica [^{killed}] is in charge/.test(document.body.textContent)")
     events = browser.run("brigade.store.events")
-    browser.wait_for("events come again", f"brigade.store.events > {events} + 5")
+    browser.wait_for("the page receives events again", f"brigade.store.events > {events} + 5")
     assert browser.run("globalThis.mark") == "not reloaded"
     assert browser.run("location.origin") == kitchen.apis[killed]
-    print(f"replica {killed} was killed: live again after {took_s:.2f} s, and {took_s + charge_s:.2f} s until the new one was shown in charge")
+    print(f"replica {killed} was killed: the page was live again after {took_s:.2f} s, and showed the new replica in charge after {took_s + charge_s:.2f} s")
 
 
-def nobody_controls(browser, kitchen, folder):
-    """Only one replica is left. The page, the wall and the tablet say so in red, with the ovens to empty; nothing looks good."""
-    browser.wait_for("something bakes", "brigade.store.devices.some(d => d.kind === 'oven' && d.lanes.some(l => l.content))")
+def check_alarm(browser, kitchen, folder):
+    """Suspends all replicas but one. Every view must show an alarm that lists the ovens to empty by hand, and nothing may look normal."""
+    browser.wait_for("a pizza is in an oven", "brigade.store.devices.some(d => d.kind === 'oven' && d.lanes.some(l => l.content))")
     working = [node for node, api in kitchen.apis.items() if answers(api)]
     alarm = "document.body.classList.contains('lost') && /Nobody controls the kitchen.*by hand/.test(document.getElementById('fault').textContent)"
     with contextlib.ExitStack() as stack:
@@ -147,41 +147,41 @@ def nobody_controls(browser, kitchen, folder):
             browser.shoot(f"{folder}/nobody-{view}.png")
         browser.run("location.hash = ''")
     browser.wait_for("the alarm ends", "!document.body.classList.contains('lost') && brigade.link.state === 'live'", limit_s=60)
-    print(f"one replica of three was left: alarm after {took_s:.1f} s")
+    print(f"only one of three replicas was left: the page showed the alarm after {took_s:.1f} s")
 
 
-def frozen(browser, kitchen):
-    """The replica that the page reads at stands still with its sockets open."""
+def check_suspended_replica(browser, kitchen):
+    """Suspends the replica from which the page is reading. Its sockets stay open."""
     browser.run("brigade.link.moves = 0")
     with kitchen.stopped(browser.run("brigade.store.cluster.seen_by")):
-        took_s = browser.wait_for("another replica's stream", "brigade.link.moves > 0 && brigade.link.state === 'live'")
-    print(f"the replica that the page read at stood still: live again after {took_s:.1f} s")
+        took_s = browser.wait_for("the page reads from another replica", "brigade.link.moves > 0 && brigade.link.state === 'live'")
+    print(f"the replica that the page used was suspended: the page was live again after {took_s:.1f} s")
 
 
-def operator_acts(browser, kitchen):
-    """Through a dialog, at a replica that did not serve the page."""
-    browser.run(press("Take no orders"))
-    browser.run(say("", "closing time"))
+def check_operator_actions(browser, kitchen):
+    """Changes the kitchen's state with the page's dialogs, through a replica that has not served the page."""
+    browser.run(press("Stop new orders"))
+    browser.run(confirm_dialog("", "closing time"))
     browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
     assert kitchen.get("/v1/kitchen")["draining"]
-    browser.wait_for("it is shown", "document.body.textContent.includes('Take orders again')")
+    browser.wait_for("the page shows that new orders are stopped", "document.body.textContent.includes('Accept new orders')")
     browser.run("document.querySelector('.device-name').click()")
-    browser.run(say("Hold", "looks odd"))
-    browser.wait_for("the device is shown held", "document.querySelector('.device .state').textContent === 'held'")
+    browser.run(confirm_dialog("Hold", "looks odd"))
+    browser.wait_for("the page shows the held device", "document.querySelector('.device .state').textContent === 'held'")
 
 
-def keeps_up(browser, kitchen, seconds=10):
-    """A device that is held and let go often enough for 60 updates a second, through the log and to the screen."""
+def check_update_rate(browser, kitchen, seconds=10):
+    """Holds and resumes a device more than 60 times per second. The page must keep up with the updates."""
     device, stop = kitchen.get("/v1/devices?kind=camera")["items"][0]["id"], time.monotonic() + seconds
     api = next(api for api in kitchen.apis.values() if answers(api))
 
-    def rattle(turn):
+    def change_continuously(turn):
         while time.monotonic() < stop:
             request(f"{api}/v1/devices/{device}/{'hold' if turn else 'resume'}", {"actor": "ann", "reason": "a test"}, token=kitchen.token)
             turn = not turn
             time.sleep(0.02)
 
-    threads = [threading.Thread(target=rattle, args=(n % 2 == 0,)) for n in range(6)]
+    threads = [threading.Thread(target=change_continuously, args=(n % 2 == 0,)) for n in range(6)]
     before, behind = browser.run("[brigade.store.events, brigade.draws]"), []
     for thread in threads:
         thread.start()
@@ -193,7 +193,7 @@ def keeps_up(browser, kitchen, seconds=10):
         thread.join()
     events, draws = (after[0] - before[0]) / seconds, (after[1] - before[1]) / seconds
     behind.sort()
-    print(f"{events:.0f} updates/s: drawn {draws:.1f} times/s in {after[2]:.1f} ms each; behind by {behind[len(behind) // 2]:.0f} ms in the middle, {behind[-1]:.0f} ms at most")
+    print(f"{events:.0f} updates/s: the page drew {draws:.1f} times/s in {after[2]:.1f} ms each; delay: {behind[len(behind) // 2]:.0f} ms median, {behind[-1]:.0f} ms maximum")
     assert events > UPDATES_PER_S and draws < 11 and behind[len(behind) // 2] < BEHIND_MS_MAX
 
 
@@ -204,11 +204,11 @@ def answers(api):
         return False
 
 
-def question_is_asked(browser, kitchen, folder):
-    """Devices appear twice: people are asked, and answer."""
+def check_incident(browser, kitchen, folder):
+    """Starts all devices a second time, which causes an incident, and decides the incident in the page."""
     twin = kitchen.twin()
-    browser.wait_for("a question", "document.querySelector('.question') !== null", limit_s=60)
-    pictures(browser, folder, "question")
+    browser.wait_for("the page shows a question", "document.querySelector('.question') !== null", limit_s=60)
+    shoot_all_sizes(browser, folder, "question")
     twin.kill()
     twin.wait()
     browser.size(1024, 768)
@@ -219,24 +219,24 @@ def question_is_asked(browser, kitchen, folder):
     time.sleep(0.3)
     browser.shoot(f"{folder}/dialog.png")
     number = browser.run("document.getElementById('dialog-title').textContent.match(/\\d+/)[0]")
-    browser.run(say("", "I looked"))
-    browser.wait_for("the question goes away", f"!document.body.textContent.includes('question {number},')")
+    browser.run(confirm_dialog("", "I looked"))
+    browser.wait_for("the question disappears", f"!document.body.textContent.includes('question {number},')")
     browser.run("location.hash = ''")
     browser.size(1600, 1400)
 
 
-def bad_pizza(browser, kitchen):
-    """A person calls a pizza bad: it is made again, and his word stays with it."""
+def check_bad_pizza(browser, kitchen):
+    """Reports a pizza as bad. It must be made again, and the reason and the person's name must be recorded."""
     named = "document.querySelector('.chip .name')"
-    browser.wait_for("a pizza that is begun", f"{named} !== null")
+    browser.wait_for("a pizza is in progress", f"{named} !== null")
     browser.run(f"{named}.click()")
     bad = browser.run("document.getElementById('dialog-title').textContent.split(' ')[1]")
-    browser.run(say("", "wrong topping"))
+    browser.run(confirm_dialog("", "wrong topping"))
     browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
     word = kitchen.get(f"/v1/pizzas/{bad}")["word"]
     assert word["reason"] == "wrong topping" and word["actor"].endswith("ann"), word
-    browser.wait_for("it is shown", "document.body.textContent.includes('made again: judged bad')")
-    print(f"pizza {bad} was called bad: made again")
+    browser.wait_for("the page shows the reason", "document.body.textContent.includes('made again: judged bad')")
+    print(f"pizza {bad} was reported as bad, and made again")
 
 
 WALL_FITS = """(() => {
@@ -249,15 +249,15 @@ WALL_FITS = """(() => {
 
 
 def wall(browser, kitchen, folder):
-    """In large type, whole on a tablet's screen, and without anything to press."""
+    """Checks the wall view: it must have large text, fit on a tablet's screen, and have no buttons."""
     browser.size(1280, 800)
     for address in ["#wall", "?view=wall"]:
         browser.open(kitchen.apis[kitchen.in_charge()] + "/" + address)
-        browser.wait_for("the tiles", "globalThis.brigade?.link.state === 'live' && document.querySelector('#wall .tile') !== null")
+        browser.wait_for("the wall view shows its tiles", "globalThis.brigade?.link.state === 'live' && document.querySelector('#wall .tile') !== null")
         time.sleep(1.5)
         fits = browser.run(WALL_FITS)
         assert fits["smallest"] >= WALL_PX_MIN and fits["over"] <= 0 and fits["wide"] <= 0 and fits["buttons"] == 0, fits
-    print(f"wall: {fits['tiles']} tiles on 1280 x 800, what matters at {fits['smallest']:.0f} px and more")
+    print(f"wall: {fits['tiles']} tiles on 1280 x 800 pixels, with important text at {fits['smallest']:.0f} px or more")
     for scheme in ["dark", "light"]:
         browser.colours(scheme)
         time.sleep(0.5)
@@ -271,49 +271,50 @@ def desk(state):
 
 def shoot_desk(tablet, folder, name):
     over = tablet.run("document.documentElement.scrollHeight - innerHeight")
-    assert over <= 0, f"{name} does not fit onto the screen: {over} px"
+    assert over <= 0, f"{name} is {over} px too high for the screen"
     for scheme in ["dark", "light"]:
         tablet.colours(scheme)
         time.sleep(0.2)
         tablet.shoot(f"{folder}/person-{name}-{scheme}.png")
 
 
-def person_takes_over(kitchen, folder):
-    """No robot after the oven works: a person does, at a tablet, by touch and by keys. When his page is closed he gets nothing."""
+def check_person_replaces_robots(kitchen, folder):
+    """Replaces all after-oven robots with a person who has a tablet. After the page is closed, the person must not get any more work."""
     robots = [d["id"] for d in kitchen.get("/v1/devices?kind=robot.after_oven")["items"]]
     with kitchen.person("ann") as address, Browser(1280, 800) as tablet:
         tablet.open(address)
-        tablet.wait_for("a connection", "document.getElementById('light')?.textContent === 'Connected'")
+        tablet.wait_for("the tablet is connected", "document.getElementById('light')?.textContent === 'Connected'")
         shoot_desk(tablet, folder, "away")
         slow_down(kitchen)
         for robot in robots:
             kitchen.ask(f"/v1/devices/{robot}/drain", {"actor": "test", "reason": "a person is here"})
         tablet.key("s")
-        tablet.wait_for("he is expected to work", f"{desk('idle')} || {desk('waiting')}")
+        tablet.wait_for("the person is ready for work", f"{desk('idle')} || {desk('waiting')}")
         mode = lambda: kitchen.get("/v1/devices/ann")["mode"]
         assert until(lambda: mode() == "AUTOMATIC", 10), mode()
         packed = kitchen.get("/v1/statistics")["pizzas_packed"]
-        tablet.wait_for("something to do", desk("waiting"), limit_s=120)
+        tablet.wait_for("the tablet shows a task", desk("waiting"), limit_s=120)
         shoot_desk(tablet, folder, "waiting")
         before = tablet.run("brigade.desk.task.task")
         tablet.call("Page.reload")
-        tablet.wait_for("the same after a reload", f"globalThis.brigade?.desk?.task?.task === '{before}' || !{desk('waiting')}")
+        tablet.wait_for("the tablet shows the same task after a reload", f"globalThis.brigade?.desk?.task?.task === '{before}' || !{desk('waiting')}")
         work(tablet, folder)
         assert until(lambda: kitchen.get("/v1/devices/ann")["successes_total"] >= 4, 60)
         assert kitchen.get("/v1/statistics")["pizzas_packed"] > packed
         tablet.open("about:blank")
         took_s = until(lambda: mode() == "MANUAL", 20)
         assert took_s and not tablet.faults, tablet.faults
-        print(f"a person took over: {kitchen.get('/v1/devices/ann')['successes_total']} steps done; his page was closed, and {took_s:.0f} s later he got nothing")
+        print(f"a person took over: {kitchen.get('/v1/devices/ann')['successes_total']} steps done; {took_s:.0f} s after the page was closed, the person got no more work")
     for robot in robots:
         kitchen.ask(f"/v1/devices/{robot}/resume", {"actor": "test", "reason": "back"})
 
 
 def work(tablet, folder, limit_s=120):
-    """Does what the tablet says until two pizzas are packed: by touch first, then by keys. One step fails, with a reason."""
+    """Performs the tasks shown on the tablet until two pizzas are packed, first with the buttons and then with keys. Reports one step
+    as failed, with a reason."""
     done, shot, begun = 0, False, time.monotonic()
     while done < 4:
-        assert time.monotonic() - begun < limit_s, "he is given too little"
+        assert time.monotonic() - begun < limit_s, f"the person did not get enough tasks within {limit_s} s"
         state, act = tablet.run("[document.body.dataset.state, brigade.desk?.task?.act]")
         if state == "waiting":
             tablet.run("document.querySelector('#buttons .good')?.click()") if done == 0 else tablet.key("s")
@@ -321,7 +322,7 @@ def work(tablet, folder, limit_s=120):
             if not shot:
                 shoot_desk(tablet, folder, "running")
                 tablet.key("f")
-                tablet.wait_for("the reasons", "document.querySelectorAll('#buttons button').length > 2")
+                tablet.wait_for("the tablet shows reasons for a failure", "document.querySelectorAll('#buttons button').length > 2")
                 shoot_desk(tablet, folder, "failed")
                 tablet.key("b")
                 shot = True
@@ -331,7 +332,7 @@ def work(tablet, folder, limit_s=120):
 
 
 def slow_down(kitchen):
-    """A browser that is steered takes longer than a person: pizzas that burn late, and steps that may take a while."""
+    """Changes all recipes to longer steps and a longer window, because an automated browser is slower than a person."""
     for recipe in kitchen.get("/v1/recipes")["items"]:
         name = recipe.pop("id")
         recipe.pop("version")
@@ -339,7 +340,7 @@ def slow_down(kitchen):
 
 
 def until(holds, limit_s):
-    """Seconds until it was so, or 0."""
+    """Waits until a condition is true. Returns the waiting time in seconds, or 0 if the time limit is exceeded."""
     begun = time.monotonic()
     while time.monotonic() - begun < limit_s:
         if holds():
@@ -348,26 +349,26 @@ def until(holds, limit_s):
     return 0
 
 
-def keys_are_enough(browser, folder):
-    """Without a mouse: the focus is seen, stays while the page is drawn, and Enter and Escape open and close a dialog."""
+def check_keyboard(browser, folder):
+    """Checks keyboard navigation: the focus must be visible and survive redrawing, Enter must open a dialog, and Escape must close it."""
     browser.run("document.getElementById('line-title').focus()")
     browser.key("Tab")
     browser.key("Tab")
     focused = "document.activeElement.getAttribute('aria-label')"
     device, draws = browser.run(focused), browser.run("brigade.draws")
-    browser.wait_for("it is drawn", f"brigade.draws > {draws} + 5")
+    browser.wait_for("the page is redrawn", f"brigade.draws > {draws} + 5")
     assert browser.run(focused).split(",")[0] == device.split(",")[0]
     browser.shoot(f"{folder}/focus.png")
     browser.key("Enter")
-    browser.wait_for("the dialog", "document.getElementById('dialog').open")
+    browser.wait_for("the dialog opens", "document.getElementById('dialog').open")
     browser.shoot(f"{folder}/device-dialog.png")
     browser.key("Escape")
     browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
     assert browser.run(focused).split(",")[0] == device.split(",")[0]
 
 
-def lower_half(browser, folder):
-    """What is below the line."""
+def shoot_lower_half(browser, folder):
+    """Takes a screenshot of the page below the line of devices."""
     browser.run("document.getElementById('cluster-title').scrollIntoView({ block: 'end' }); scrollBy(0, 1000)")
     time.sleep(0.5)
     browser.shoot(f"{folder}/lower-half.png")
@@ -376,27 +377,29 @@ def lower_half(browser, folder):
 def main(program, folder):
     os.makedirs(folder, exist_ok=True)
     with Kitchen(program) as kitchen, Browser() as browser:
-        at_the_door(browser, kitchen, folder)
-        hold_a_key(browser, kitchen)
-        load(browser, kitchen.apis[kitchen.in_charge()])
+        check_access(browser, kitchen, folder)
+        store_admin_token(browser, kitchen)
+        is_quick = loads_quickly(browser, kitchen.apis[kitchen.in_charge()])
         time.sleep(8)
-        pictures(browser, folder, "busy")
-        keys_are_enough(browser, folder)
-        frozen(browser, kitchen)
-        goes_on(browser, kitchen)
-        pictures(browser, folder, "after-failover")
-        lower_half(browser, folder)
-        nobody_controls(browser, kitchen, folder)
-        keeps_up(browser, kitchen)
-        bad_pizza(browser, kitchen)
+        shoot_all_sizes(browser, folder, "busy")
+        check_keyboard(browser, folder)
+        check_suspended_replica(browser, kitchen)
+        check_failover(browser, kitchen)
+        shoot_all_sizes(browser, folder, "after-failover")
+        shoot_lower_half(browser, folder)
+        check_alarm(browser, kitchen, folder)
+        check_update_rate(browser, kitchen)
+        check_bad_pizza(browser, kitchen)
         wall(browser, kitchen, folder)
-        person_takes_over(kitchen, folder)
+        check_person_replaces_robots(kitchen, folder)
         browser.open(next(api for api in kitchen.apis.values() if answers(api)))
         browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live' && document.querySelector('.device') !== null")
-        operator_acts(browser, kitchen)
-        question_is_asked(browser, kitchen, folder)
+        check_operator_actions(browser, kitchen)
+        check_incident(browser, kitchen, folder)
         assert not browser.faults, browser.faults
-    print(f"screenshots are in {folder}")
+        # Check this limit last: a slow machine can exceed it, and this must not hide other failures.
+        assert is_quick, f"first paint must take less than {FIRST_PAINT_MS_MAX} ms, with at most {BYTES_MAX} bytes"
+    print(f"screenshots: {folder}")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
-/* Shifts clocks, preloaded into a controller. CLOCKSHIFT_FILE names a file of two 64-bit numbers: milliseconds that are added to the wall
- * clock, and to the clock that stands still while a machine sleeps (CLOCK_MONOTONIC). It is mapped, so that a test changes it at any time.
- * CLOCK_BOOTTIME is never shifted: no one sets it. The kernel's own timeouts are not shifted either. */
+/* A preloaded library that shifts a controller's clocks. CLOCKSHIFT_FILE is the path of a file with two 64-bit numbers: the shifts of the wall
+ * clock and of CLOCK_MONOTONIC, which stops while a machine sleeps, both in milliseconds. The file is mapped into memory, so a test can change
+ * the shifts at any time. CLOCK_BOOTTIME is not shifted, because it can't be set, and does not stop during sleep.
+ * Timeouts in the kernel are not affected. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>

@@ -1,21 +1,22 @@
-//! What a disk holds after a power cut: computed from the journal of powerloss.c. Pure: no file is read here, and no chance is drawn.
+//! Computes the content of a disk after a power cut, from the journal that powerloss.c writes. This module reads no files and uses no random
+//! numbers.
 //!
-//! A file's content counts up to its last sync. A change of a name (made, renamed, unlinked) counts once its directory was synced; of the
-//! others a prefix may have reached the disk all the same, as a journalling file system writes them in order. Files only grow: a file
-//! that is cut has lost what lay behind the cut at once, which is the worst of both.
+//! A file's content is durable up to the size at its last sync. A name change (create, rename or unlink) is durable once its directory has been
+//! synced. Name changes after the last sync reach the disk in order, because the model assumes a journalling file system. Any number of them
+//! may be lost. If a file is truncated, the removed data is lost immediately, which is the worst case.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A file on the disk.
+/// A file that survives the power cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Kept {
-    /// Its inode: the name of its content in the vault.
+pub struct KeptFile {
+    /// Inode number, which is also the name of the file in the vault.
     pub ino: u64,
-    /// So many bytes are on disk for certain.
+    /// Number of bytes that are certainly on disk.
     pub synced: u64,
 }
 
-/// A change of names that no sync of its directory followed yet.
+/// A name change that is not durable, because its directory has not been synced since then.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Change {
     Made { path: String, ino: u64 },
@@ -25,7 +26,7 @@ enum Change {
     DirectoryRemoved { path: String },
 }
 
-/// The disk, as far as it has promised anything.
+/// The durable content of the disk, and the name changes that are not durable.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Disk {
     files: BTreeMap<String, u64>,
@@ -34,7 +35,7 @@ pub struct Disk {
     pending: Vec<Change>,
 }
 
-/// The directory of a path below the root; the root itself is "".
+/// Returns the directory of a path relative to the root. The root itself is "".
 fn directory(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(directory, _)| directory)
 }
@@ -47,7 +48,7 @@ impl Change {
             | Self::DirectoryMade { path }
             | Self::DirectoryRemoved { path } => directory(path),
             Self::Renamed { from, to, .. } => {
-                assert_eq!(directory(from), directory(to), "a rename between directories is not modelled");
+                assert_eq!(directory(from), directory(to), "renaming a file into another directory is not supported");
                 directory(to)
             }
         }
@@ -55,12 +56,12 @@ impl Change {
 }
 
 impl Disk {
-    /// Reads a journal from its beginning. Half a last line is left out.
+    /// Reads a journal from its beginning. An incomplete last line is ignored.
     pub fn of(journal: &str) -> Self {
         let mut disk = Self::default();
         let whole = journal.rfind('\n').map_or("", |end| &journal[..end]);
         for line in whole.lines() {
-            disk.read(line).unwrap_or_else(|| panic!("the shim writes no such line: {line:?}"));
+            disk.read(line).unwrap_or_else(|| panic!("invalid line in the journal: {line:?}"));
         }
         disk
     }
@@ -101,10 +102,10 @@ impl Disk {
         let pending = std::mem::take(&mut self.pending);
         let (durable, pending) = pending.into_iter().partition(|change| change.directory() == directory);
         self.pending = pending;
-        Vec::into_iter(durable).for_each(|change| self.make(change));
+        Vec::into_iter(durable).for_each(|change| self.apply(change));
     }
 
-    fn make(&mut self, change: Change) {
+    fn apply(&mut self, change: Change) {
         match change {
             Change::Made { path, ino } => drop(self.files.insert(path, ino)),
             Change::Renamed { from, to, ino } => {
@@ -117,32 +118,32 @@ impl Disk {
         }
     }
 
-    /// How many changes of names may be lost.
+    /// Returns the number of name changes that may be lost.
     pub fn changes_pending(&self) -> usize {
         self.pending.len()
     }
 
-    /// The disk when the power comes back, if the first `kept` of the pending changes reached it.
+    /// Returns the disk after a power cut if the first `kept` pending name changes reached it.
     pub fn after_cut(mut self, kept: usize) -> Self {
         let pending = std::mem::take(&mut self.pending);
-        pending.into_iter().take(kept).for_each(|change| self.make(change));
+        pending.into_iter().take(kept).for_each(|change| self.apply(change));
         self
     }
 
-    /// The directories that can be reached from the root, parents first.
+    /// Returns the directories whose parents all exist, parents first.
     pub fn directories(&self) -> impl Iterator<Item = &str> {
-        self.directories.iter().map(String::as_str).filter(|path| self.is_reached(path))
+        self.directories.iter().map(String::as_str).filter(|path| self.is_reachable(path))
     }
 
-    /// The files that can be reached from the root.
-    pub fn files(&self) -> impl Iterator<Item = (&str, Kept)> {
-        let kept = |ino: &u64| Kept { ino: *ino, synced: self.synced.get(ino).copied().unwrap_or(0) };
-        self.files.iter().filter(|(path, _)| self.is_reached(path)).map(move |(path, ino)| (path.as_str(), kept(ino)))
+    /// Returns the files whose parent directories all exist.
+    pub fn files(&self) -> impl Iterator<Item = (&str, KeptFile)> {
+        let kept = |ino: &u64| KeptFile { ino: *ino, synced: self.synced.get(ino).copied().unwrap_or(0) };
+        self.files.iter().filter(|(path, _)| self.is_reachable(path)).map(move |(path, ino)| (path.as_str(), kept(ino)))
     }
 
-    fn is_reached(&self, path: &str) -> bool {
+    fn is_reachable(&self, path: &str) -> bool {
         let parent = directory(path);
-        parent.is_empty() || (self.directories.contains(parent) && self.is_reached(parent))
+        parent.is_empty() || (self.directories.contains(parent) && self.is_reachable(parent))
     }
 }
 
@@ -160,22 +161,22 @@ mod tests {
     }
 
     #[test]
-    fn a_file_counts_up_to_its_last_sync() {
+    fn file_is_durable_up_to_its_last_sync() {
         assert_eq!(files("C 7 a\nD \nS 7 10\n", 0), [file("a", 7, 10)]);
-        assert_eq!(files("C 7 a\nD \n", 0), [file("a", 7, 0)], "its name is there, its content is not");
+        assert_eq!(files("C 7 a\nD \n", 0), [file("a", 7, 0)], "the file exists, but its content is lost");
         assert_eq!(files("C 7 a\nD \nS 7 10\nT 7 4\nS 7 6\n", 0), [file("a", 7, 6)]);
-        assert_eq!(files("C 7 a\nD \nS 7 10\nS 7 9\n", 0), [file("a", 7, 10)], "syncs may end out of order");
+        assert_eq!(files("C 7 a\nD \nS 7 10\nS 7 9\n", 0), [file("a", 7, 10)], "syncs may finish out of order");
     }
 
     #[test]
-    fn a_name_counts_once_its_directory_was_synced() {
+    fn file_name_is_durable_once_directory_is_synced() {
         assert_eq!(files("C 7 a\nS 7 10\n", 0), []);
-        assert_eq!(files("C 7 a\nS 7 10\n", 1), [file("a", 7, 10)], "or if chance had it written");
-        assert_eq!(files("C 7 a\nD b\n", 0), [], "another directory's sync does not help");
+        assert_eq!(files("C 7 a\nS 7 10\n", 1), [file("a", 7, 10)], "the change may reach the disk without a sync");
+        assert_eq!(files("C 7 a\nD b\n", 0), [], "syncing another directory has no effect");
     }
 
     #[test]
-    fn a_rename_that_is_not_durable_leaves_the_old_file_under_the_name() {
+    fn rename_can_be_lost_if_directory_is_not_synced() {
         let journal = "C 1 id\nS 1 5\nD \nC 2 id.tmp\nS 2 6\nR 2 id.tmp\tid\n";
         assert_eq!(files(journal, 0), [file("id", 1, 5)]);
         assert_eq!(files(journal, 1), [file("id", 1, 5), file("id.tmp", 2, 6)]);
@@ -184,13 +185,13 @@ mod tests {
     }
 
     #[test]
-    fn an_unlinked_file_comes_back_until_its_directory_was_synced() {
+    fn deletion_can_be_lost_if_directory_is_not_synced() {
         assert_eq!(files("C 7 a\nS 7 3\nD \nU a\n", 0), [file("a", 7, 3)]);
         assert_eq!(files("C 7 a\nS 7 3\nD \nU a\nD \n", 0), []);
     }
 
     #[test]
-    fn what_lies_in_a_directory_that_is_not_durable_is_gone_with_it() {
+    fn files_in_unsynced_directory_are_lost() {
         let journal = "M db\nC 7 db/a\nS 7 3\nD db\n";
         assert_eq!(files(journal, 0), []);
         assert_eq!(files(&format!("{journal}D \n"), 0), [file("db/a", 7, 3)]);
@@ -199,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_last_line_is_left_out() {
+    fn incomplete_last_line_is_ignored() {
         assert_eq!(files("C 7 a\nD \nS 7 1", 0), [file("a", 7, 0)]);
     }
 }

@@ -1,4 +1,4 @@
-//! An ear at every broker: which heartbeats devices sent, and which leases answered them under which epoch.
+//! Records the devices' heartbeats on all brokers, and the leases sent in response.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -8,83 +8,83 @@ use brigade::mqtt::{Client, Event, Message, Options, Qos};
 use brigade::protocol::{DeviceId, Epoch, Heartbeat, Leaf, Lease, Topic, decode};
 use tokio::runtime::Runtime;
 
-/// Between two attempts to reach a broker that is away.
+/// Pause before reconnecting to a broker.
 const AGAIN: Duration = Duration::from_millis(50);
 
-/// One heartbeat: device, boot, and its number.
+/// Identifies a heartbeat: device, boot ID and sequence number.
 type Beat = (DeviceId, u64, u64);
 
-/// What was heard.
+/// Recorded heartbeats and leases.
 #[derive(Default)]
-pub struct Heard {
+pub struct Recorded {
     beats: BTreeMap<Beat, Instant>,
     leases: Vec<(Beat, Epoch)>,
 }
 
-impl Heard {
-    /// How many leases this tenure gave.
-    pub fn leases_under(&self, epoch: Epoch) -> usize {
+impl Recorded {
+    /// Returns the number of leases with the given epoch.
+    pub fn leases_with(&self, epoch: Epoch) -> usize {
         self.leases.iter().filter(|(_, under)| *under == epoch).count()
     }
 
-    /// Those of them that answer a heartbeat which was heard after this moment.
-    pub fn late_leases_under(&self, epoch: Epoch, moment: Instant) -> Vec<&Beat> {
+    /// Returns the heartbeats received after `moment` for which a lease with the given epoch was granted.
+    pub fn late_leases_with(&self, epoch: Epoch, moment: Instant) -> Vec<&Beat> {
         let is_late = |beat: &Beat| self.beats.get(beat).is_some_and(|at| *at > moment);
         self.leases.iter().filter(|(beat, under)| *under == epoch && is_late(beat)).map(|(beat, _)| beat).collect()
     }
 
-    /// How many heartbeats were heard after this moment.
-    pub fn beats_after(&self, moment: Instant) -> usize {
+    /// Returns the number of heartbeats received after `moment`.
+    pub fn heartbeats_after(&self, moment: Instant) -> usize {
         self.beats.values().filter(|at| **at > moment).count()
     }
 }
 
-/// Listens until it is dropped.
-pub struct Ears {
-    heard: Arc<Mutex<Heard>>,
+/// Records messages until the value is dropped.
+pub struct MessageRecorder {
+    recorded: Arc<Mutex<Recorded>>,
     _runtime: Runtime,
 }
 
-impl Ears {
-    pub fn at(brokers: &[String], kitchen: &str) -> Self {
+impl MessageRecorder {
+    pub fn start(brokers: &[String], kitchen: &str) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
-        let (runtime, heard) = (runtime.expect("a runtime"), Arc::default());
+        let (runtime, recorded) = (runtime.expect("the runtime can be created"), Arc::default());
         for url in brokers {
-            runtime.spawn(listen(url.clone(), kitchen.to_owned(), Arc::clone(&heard)));
+            runtime.spawn(listen(url.clone(), kitchen.to_owned(), Arc::clone(&recorded)));
         }
-        Self { heard, _runtime: runtime }
+        Self { recorded, _runtime: runtime }
     }
 
-    pub fn heard(&self) -> MutexGuard<'_, Heard> {
-        self.heard.lock().unwrap()
+    pub fn recorded(&self) -> MutexGuard<'_, Recorded> {
+        self.recorded.lock().unwrap()
     }
 }
 
-async fn listen(url: String, kitchen: String, heard: Arc<Mutex<Heard>>) {
+async fn listen(url: String, kitchen: String, recorded: Arc<Mutex<Recorded>>) {
     loop {
         let mut options = Options::new(&url, "ear");
         let filter = |leaf: &str| (format!("brigade/v1/{kitchen}/+/{leaf}"), Qos::AtMostOnce);
         options.subscriptions = ["hb", "lease"].map(filter).to_vec();
-        let mut client = Client::connect(options).expect("the address is well-formed");
+        let mut client = Client::connect(options).expect("the URL is valid");
         while let Some(event) = client.events.next().await {
             if let Event::Message(message) = event {
-                note(&message, &heard);
+                note(&message, &recorded);
             }
         }
         tokio::time::sleep(AGAIN).await;
     }
 }
 
-fn note(message: &Message, heard: &Mutex<Heard>) {
+fn note(message: &Message, recorded: &Mutex<Recorded>) {
     let Ok((_, Topic::Device(device, leaf))) = Topic::parse(message.topic()) else { return };
-    let mut heard = heard.lock().unwrap();
+    let mut recorded = recorded.lock().unwrap();
     if leaf == Leaf::Hb
         && let Ok(beat) = decode::<Heartbeat>(message.payload())
     {
-        heard.beats.entry((device, beat.boot, beat.seq)).or_insert_with(Instant::now);
+        recorded.beats.entry((device, beat.boot, beat.seq)).or_insert_with(Instant::now);
     } else if leaf == Leaf::Lease
         && let Ok(lease) = decode::<Lease>(message.payload())
     {
-        heard.leases.push(((device, lease.boot, lease.seq), lease.epoch));
+        recorded.leases.push(((device, lease.boot, lease.seq), lease.epoch));
     }
 }

@@ -1,5 +1,5 @@
-//! A disk that fills up: the early alarm, then the end of the replica, and its return when there is room. The disk is a small tmpfs that
-//! the test mounts; that needs root.
+//! Tests replicas whose disks fill up. They must first report a warning, then stop, and be able to continue as soon as there is free space
+//! again. The disk is a small tmpfs. Mounting it requires root.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -9,26 +9,26 @@ use std::process::Command;
 use super::ledger::{Ledger, Load, assert_nothing_lost, wait_for_orders};
 use super::site::{Kitchen, wait_for};
 
-/// The disk has so many MB, and with less than so many free it is low.
+/// Size of the disk in MB. Nodes report low disk space if fewer than `free_min_mb` MB are free.
 const DISK_MB: u64 = 48;
-const MORE: &str = "[storage]\nfree_min_mb = 16\n";
+const CONFIG: &str = "[storage]\nfree_min_mb = 16\n";
 
-/// A small disk, unmounted with its value.
+/// A small disk that is unmounted when the value is dropped.
 struct SmallDisk(PathBuf);
 
 impl SmallDisk {
-    /// None, with the reason printed, where mounting is not permitted.
+    /// Mounts a disk. If this is not permitted, prints the reason and returns None.
     fn mount(at: &Path) -> Option<Self> {
-        fs::create_dir_all(at).expect("a folder can be made");
+        fs::create_dir_all(at).expect("the directory can be created");
         let mut mount = Command::new("mount");
         mount.args(["-t", "tmpfs", "-o", &format!("size={DISK_MB}m"), "tmpfs"]).arg(at);
-        let done = mount.output().expect("there is a mount command");
+        let done = mount.output().expect("`mount` can be run");
         if done.status.success() {
             return Some(Self(at.to_owned()));
         }
         let why = String::from_utf8_lossy(&done.stderr).into_owned();
         assert!(std::env::var_os("BRIGADE_NEEDS_ROOT").is_none(), "mounting is not permitted: {why}");
-        println!("skipped: a full disk needs a mount, which is not permitted: {why}");
+        println!("skipped, because the test can't mount a small disk: {why}");
         None
     }
 
@@ -36,19 +36,19 @@ impl SmallDisk {
         self.0.join("ballast")
     }
 
-    /// Fills the disk until so many MB are left; 0 leaves nothing.
-    fn leave(&self, mb: u64) {
+    /// Fills the disk until only `mb` MB are free.
+    fn fill_until_free(&self, mb: u64) {
         let _ = fs::remove_file(self.ballast());
-        let free = rustix::fs::statvfs(&self.0).map(|s| s.f_bavail * s.f_frsize).expect("it is a disk");
-        let mut file = File::create(self.ballast()).expect("there is room");
+        let free = rustix::fs::statvfs(&self.0).map(|s| s.f_bavail * s.f_frsize).expect("the free space can be read");
+        let mut file = File::create(self.ballast()).expect("the file can be created");
         let chunk = [7; 4096];
         let chunks = if mb == 0 { u64::MAX } else { free.saturating_sub(mb << 20) / 4096 };
-        // The disk says itself when it is full.
+        // Once the disk is full, writing fails, which is expected.
         let _ = (0..chunks).try_for_each(|_| file.write_all(&chunk));
     }
 
     fn make_room(&self) {
-        fs::remove_file(self.ballast()).expect("it is ours");
+        fs::remove_file(self.ballast()).expect("the file can be removed");
     }
 }
 
@@ -58,41 +58,41 @@ impl Drop for SmallDisk {
     }
 }
 
-/// A kitchen of three, node 1 of which has a small disk.
+/// Starts a kitchen with three nodes. Node 1 has a small disk.
 fn open() -> Option<(Kitchen, SmallDisk)> {
-    let mut kitchen = Kitchen::lay_out(MORE);
+    let mut kitchen = Kitchen::lay_out(CONFIG);
     let disk = SmallDisk::mount(&kitchen.node(1).data_dir)?;
     kitchen.start(&[1, 2, 3]);
     kitchen.wait_until_ready(&[1, 2, 3]);
     Some((kitchen, disk))
 }
 
-fn lead(kitchen: &Kitchen, node: u64) {
-    wait_for(&format!("node {node} leads"), || {
+fn make_leader(kitchen: &Kitchen, node: u64) {
+    wait_for(&format!("node {node} to take charge"), || {
         let answer = kitchen.post(node, "/v1/cluster/transfer", serde_json::json!({ "to": node }));
         (answer.status == 200 && kitchen.leader() == node).then_some(())
     });
 }
 
 #[test]
-fn a_replica_whose_disk_is_full_stops_and_catches_up_when_there_is_room() {
+fn replica_with_full_disk_stops_and_catches_up_later() {
     let Some((mut kitchen, disk)) = open() else { return };
     let ledger = Ledger::default();
     let load = Load::start(&kitchen, &ledger, 4);
     wait_for_orders(&ledger, 20);
-    disk.leave(0);
-    let (code, said) = kitchen.node(1).end();
-    println!("{code}: {said}");
-    assert_eq!(code, 1, "a full disk may pass: {said}");
-    assert!(said.contains("No space left on device"), "{said}");
+    disk.fill_until_free(0);
+    let (code, message) = kitchen.node(1).end();
+    println!("{code}: {message}");
+    assert_eq!(code, 1, "a full disk must be reported as a temporary error: {message}");
+    assert!(message.contains("No space left on device"), "{message}");
     let before = ledger.len();
     wait_for_orders(&ledger, before + 50);
-    // While there is no room it says so again, at the start or soon after.
+    // While the disk is still full, the replica must stop again, either during startup or soon afterwards.
     kitchen.node(1).start();
-    let (code, said) = kitchen.node(1).end();
-    println!("{code}: {said}");
-    let says_why = ["full: make room", "No space left on device"].iter().any(|words| said.contains(words));
-    assert!(code == 1 && says_why, "{code}: {said}");
+    let (code, message) = kitchen.node(1).end();
+    println!("{code}: {message}");
+    let says_why = ["full: free some space", "No space left on device"].iter().any(|words| message.contains(words));
+    assert!(code == 1 && says_why, "{code}: {message}");
     disk.make_room();
     kitchen.start(&[1]);
     load.end(&kitchen);
@@ -101,11 +101,11 @@ fn a_replica_whose_disk_is_full_stops_and_catches_up_when_there_is_room() {
 }
 
 #[test]
-fn a_leader_whose_disk_is_nearly_full_hands_over_and_is_shown() {
+fn leader_with_nearly_full_disk_hands_over_leadership() {
     let Some((mut kitchen, disk)) = open() else { return };
-    lead(&kitchen, 1);
-    disk.leave(8);
-    let other = wait_for("another one is in charge", || Some(kitchen.leader()).filter(|leader| *leader != 1));
+    make_leader(&kitchen, 1);
+    disk.fill_until_free(8);
+    let other = wait_for("another node to take charge", || Some(kitchen.leader()).filter(|leader| *leader != 1));
     let own = kitchen.get(1, "/v1/cluster").body;
     assert_eq!(own["storage"]["low"], true, "{own}");
     let ready = kitchen.get(1, "/readyz");
@@ -113,22 +113,22 @@ fn a_leader_whose_disk_is_nearly_full_hands_over_and_is_shown() {
     assert!(ready.status == 200 && warning.contains("nearly full"), "{ready:?}");
     let metrics = kitchen.get(1, "/metrics").body;
     assert!(metrics.as_str().is_some_and(|page| page.contains("brigade_storage_low 1")), "{metrics}");
-    wait_for("the one in charge knows it", || {
+    wait_for("the node in charge to report the low disk space", || {
         let low = kitchen.get(other, "/v1/cluster").body["tenure"]["storage_low"].clone();
         (low == serde_json::json!([1])).then_some(())
     });
-    kitchen.order(1, "goes-to-the-other-one");
+    kitchen.order(1, "forwarded");
     disk.make_room();
-    wait_for("room", || (kitchen.get(1, "/v1/cluster").body["storage"]["low"] == false).then_some(()));
+    wait_for("free space", || (kitchen.get(1, "/v1/cluster").body["storage"]["low"] == false).then_some(()));
     assert!(kitchen.node(1).ended().is_none());
 }
 
-/// All disks are alike, and fill up alike: nobody is better.
+/// The kitchen has only one node, so there is no other node to which it could hand over leadership.
 #[test]
-fn a_kitchen_without_room_takes_no_new_orders_and_goes_on_with_the_old_ones() {
-    let Some((kitchen, disk)) = alone() else { return };
+fn kitchen_low_on_disk_space_refuses_only_new_orders() {
+    let Some((kitchen, disk)) = open_single_node() else { return };
     kitchen.order(1, "before");
-    disk.leave(8);
+    disk.fill_until_free(8);
     let order = |id: &str| kitchen.put(1, &format!("/v1/orders/{id}"), serde_json::json!({ "items": ["margherita"] }));
     let refused = order("after");
     assert_eq!(
@@ -136,17 +136,17 @@ fn a_kitchen_without_room_takes_no_new_orders_and_goes_on_with_the_old_ones() {
         (507, &"urn:brigade:problem:storage-low".into()),
         "{refused:?}"
     );
-    assert_eq!(order("before").status, 200, "what was accepted is answered again");
+    assert_eq!(order("before").status, 200, "an existing order can be placed again with the same ID");
     let cancelled = kitchen.post(1, "/v1/orders/before/cancellation", serde_json::json!({}));
-    assert_eq!(cancelled.status, 200, "and can be ended: {cancelled:?}");
+    assert_eq!(cancelled.status, 200, "an existing order can be cancelled: {cancelled:?}");
     assert_eq!(kitchen.get(1, "/v1/orders/after").status, 404);
     disk.make_room();
     assert_eq!(order("after").status, 201);
 }
 
-/// One node on a small disk; the others are not started, so that it founds the kitchen alone.
-fn alone() -> Option<(Kitchen, SmallDisk)> {
-    let mut kitchen = Kitchen::lay_out(MORE);
+/// Starts a kitchen with a single node, which has a small disk.
+fn open_single_node() -> Option<(Kitchen, SmallDisk)> {
+    let mut kitchen = Kitchen::lay_out(CONFIG);
     kitchen.nodes.retain(|id, _| *id == 1);
     let disk = SmallDisk::mount(&kitchen.node(1).data_dir)?;
     kitchen.start(&[1]);

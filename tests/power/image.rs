@@ -1,7 +1,7 @@
-//! Puts the disk that a power cut left in the place of the directory that the processes saw.
+//! Simulates the effect of a power cut on a directory: replaces it with the content that would have survived.
 //!
-//! What was not synced is drawn from the seed: gone, cut anywhere, zeros from anywhere, or all there by luck. A folder is armed once (its
-//! files are put on record as durable), then cut; after a cut it is armed again.
+//! What happens to unsynced data is derived from the seed: it is lost, partly lost, partly replaced with zeros, or complete. Before the first
+//! cut, `SimulatedDisk::new` records the directory's current files as durable. Each cut does the same with the files that survive.
 
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -13,25 +13,25 @@ use rand::rngs::StdRng;
 
 use super::disk::Disk;
 
-/// What may become of bytes that were written and not synced.
+/// What happens to data that was written, but not synced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tail {
-    /// Gone, all of them, in every file.
+    /// It is lost in every file.
     Gone,
-    /// Zeros in their place, from somewhere on: the size reached the disk, the content did not.
+    /// From some point on, it is replaced with zeros, as if the file's new size had reached the disk, but not its content.
     Zeros,
-    /// For each file: gone, cut anywhere, zeros from somewhere on, or whole.
+    /// It differs between files: lost, partly lost, partly replaced with zeros, or complete.
     Any,
 }
 
-/// What a cut did.
+/// What has been lost in power cuts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lost {
-    /// Bytes that were thrown away.
+    /// Number of lost bytes.
     pub bytes: u64,
-    /// Bytes that became zeros.
+    /// Number of bytes that were replaced with zeros.
     pub zeros: u64,
-    /// Changes of names that were undone.
+    /// Number of lost name changes.
     pub names: usize,
 }
 
@@ -43,24 +43,25 @@ impl std::ops::AddAssign for Lost {
     }
 }
 
-/// A directory whose power can be cut.
+/// A directory for which power cuts can be simulated.
 #[derive(Clone, Debug)]
-pub struct Armed {
+pub struct SimulatedDisk {
     root: PathBuf,
     vault: PathBuf,
     journal: PathBuf,
 }
 
-impl Armed {
-    /// Arms a directory; vault and journal are kept beside it. What it holds now is on disk.
+impl SimulatedDisk {
+    /// Records a directory's current content as durable. Creates the vault (hard links to all files) and the journal (all changes) next to the
+    /// directory.
     pub fn new(root: PathBuf) -> Self {
         let beside = |suffix: &str| PathBuf::from(format!("{}.{suffix}", root.display()));
-        let armed = Self { vault: beside("vault"), journal: beside("journal"), root };
-        armed.record();
-        armed
+        let disk = Self { vault: beside("vault"), journal: beside("journal"), root };
+        disk.record();
+        disk
     }
 
-    /// What the shim is told.
+    /// Returns the environment variables for powerloss.c.
     pub fn environment(&self) -> Vec<(String, PathBuf)> {
         let named = [("ROOT", &self.root), ("VAULT", &self.vault), ("JOURNAL", &self.journal)];
         named.map(|(name, path)| (format!("POWERLOSS_{name}"), path.clone())).into()
@@ -68,23 +69,24 @@ impl Armed {
 
     fn record(&self) {
         let _ = fs::remove_dir_all(&self.vault);
-        fs::create_dir_all(&self.vault).expect("a folder can be made");
-        fs::create_dir_all(&self.root).expect("a folder can be made");
+        fs::create_dir_all(&self.vault).expect("the directory can be created");
+        fs::create_dir_all(&self.root).expect("the directory can be created");
         let mut lines = String::new();
         self.record_directory(&self.root, &mut lines);
-        fs::write(&self.journal, lines).expect("a journal can be written");
+        fs::write(&self.journal, lines).expect("the journal is writable");
     }
 
     fn record_directory(&self, directory: &Path, lines: &mut String) {
-        for entry in fs::read_dir(directory).expect("a folder can be read") {
-            let path = entry.expect("a folder can be read").path();
+        for entry in fs::read_dir(directory).expect("the directory is readable") {
+            let path = entry.expect("the directory is readable").path();
             let name = self.name(&path);
             if path.is_dir() {
                 *lines += &format!("M {name}\n");
                 self.record_directory(&path, lines);
             } else {
-                let about = path.metadata().expect("a file has a size");
-                fs::hard_link(&path, self.vault.join(about.ino().to_string())).expect("one file system");
+                let about = path.metadata().expect("the file's metadata can be read");
+                fs::hard_link(&path, self.vault.join(about.ino().to_string()))
+                    .expect("both paths are on the same file system");
                 *lines += &format!("C {0} {name}\nS {0} {1}\n", about.ino(), about.len());
             }
         }
@@ -92,48 +94,50 @@ impl Armed {
     }
 
     fn name(&self, path: &Path) -> String {
-        path.strip_prefix(&self.root).expect("it is below the root").display().to_string()
+        path.strip_prefix(&self.root).expect("the path is below the root").display().to_string()
     }
 
-    /// Puts in place what is left after a power cut. Nothing may run in the directory.
-    pub fn cut(&self, tail: Tail, chance: &mut StdRng) -> Lost {
-        let disk = Disk::of(&fs::read_to_string(&self.journal).expect("the shim writes a journal"));
+    /// Simulates a power cut. No process may be using the directory.
+    pub fn cut(&self, tail: Tail, rng: &mut StdRng) -> Lost {
+        let disk = Disk::of(&fs::read_to_string(&self.journal).expect("the journal exists"));
         let pending = disk.changes_pending();
-        let kept = if tail == Tail::Gone { 0 } else { chance.random_range(0..=pending) };
+        let kept = if tail == Tail::Gone { 0 } else { rng.random_range(0..=pending) };
         let disk = disk.after_cut(kept);
         let mut lost = Lost { names: pending - kept, ..Lost::default() };
         let image = self.root.with_extension("image");
-        fs::create_dir_all(&image).expect("a folder can be made");
-        disk.directories().for_each(|path| fs::create_dir_all(image.join(path)).expect("a folder can be made"));
+        fs::create_dir_all(&image).expect("the directory can be created");
+        disk.directories().for_each(|path| fs::create_dir_all(image.join(path)).expect("the directory can be created"));
         for (path, file) in disk.files() {
             let content = self.vault.join(file.ino.to_string());
-            lost += copy(&content, &image.join(path), file.synced, tail, chance);
+            lost += copy(&content, &image.join(path), file.synced, tail, rng);
         }
-        fs::remove_dir_all(&self.root).expect("it is ours");
-        fs::rename(&image, &self.root).expect("one file system");
+        fs::remove_dir_all(&self.root).expect("the directory can be removed");
+        fs::rename(&image, &self.root).expect("both paths are on the same file system");
         self.record();
         lost
     }
 }
 
-/// Copies what is left of a file.
-fn copy(from: &Path, to: &Path, synced: u64, tail: Tail, chance: &mut StdRng) -> Lost {
+/// Copies the part of a file that survives the power cut.
+fn copy(from: &Path, to: &Path, synced: u64, tail: Tail, rng: &mut StdRng) -> Lost {
     let mut content = Vec::new();
-    File::open(from).and_then(|mut file| file.read_to_end(&mut content)).expect("the vault keeps every file");
+    File::open(from).and_then(|mut file| file.read_to_end(&mut content)).expect("the vault contains every file");
     let (synced, size) = ((synced as usize).min(content.len()), content.len());
-    let somewhere = |chance: &mut StdRng| chance.random_range(synced..=size);
-    let draw = if tail == Tail::Any { chance.random_range(0..4) } else { 0 };
-    let (whole, zeros) = match (tail, draw) {
+    let somewhere = |rng: &mut StdRng| rng.random_range(synced..=size);
+    let case = if tail == Tail::Any { rng.random_range(0..4) } else { 0 };
+    let (whole, zeros) = match (tail, case) {
         (Tail::Gone, _) | (Tail::Any, 0) => (synced, false),
-        (Tail::Zeros, _) | (Tail::Any, 1) => (somewhere(chance), true),
-        (Tail::Any, 2) => (somewhere(chance), false),
+        (Tail::Zeros, _) | (Tail::Any, 1) => (somewhere(rng), true),
+        (Tail::Any, 2) => (somewhere(rng), false),
         (Tail::Any, _) => (size, false),
     };
     let rest = (size - whole) as u64;
-    let mut file = File::create(to).expect("the image can be written");
-    file.write_all(&content[..whole]).expect("the image can be written");
+    let mut file = File::create(to).expect("the image is writable");
+    file.write_all(&content[..whole]).expect("the image is writable");
     if zeros {
-        file.seek(SeekFrom::Start(whole as u64)).and_then(|_| file.set_len(size as u64)).expect("it can grow");
+        file.seek(SeekFrom::Start(whole as u64))
+            .and_then(|_| file.set_len(size as u64))
+            .expect("the file can be extended");
         return Lost { zeros: rest, ..Lost::default() };
     }
     Lost { bytes: rest, ..Lost::default() }

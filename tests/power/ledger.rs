@@ -1,4 +1,4 @@
-//! Clients that order without pause and keep the id of every order that was acknowledged; and what must be true of those afterwards.
+//! Runs clients that continuously place orders and record the acknowledged ones, and checks that no replica has lost any of these.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -9,7 +9,7 @@ use tokio::task::JoinHandle;
 
 use super::site::{Kitchen, wait_for};
 
-/// The orders that some replica acknowledged.
+/// IDs of all acknowledged orders.
 #[derive(Clone, Default)]
 pub struct Ledger(Arc<Mutex<BTreeSet<String>>>);
 
@@ -22,23 +22,23 @@ impl Ledger {
         self.0.lock().unwrap()
     }
 
-    /// Orders that were acknowledged and that this list does not hold.
+    /// Returns the acknowledged orders that are missing from `orders`.
     pub fn missing_in(&self, orders: &BTreeMap<String, Value>) -> Vec<String> {
         self.ids().iter().filter(|id| !orders.contains_key(*id)).cloned().collect()
     }
 }
 
-/// Clients that order until they are stopped.
+/// Clients that place orders until they are stopped.
 pub struct Load {
     stop: Arc<AtomicBool>,
     clients: Vec<JoinHandle<()>>,
 }
 
-/// No two orders of this process share a name.
+/// Number of the next order. It ensures that order IDs are unique in this process.
 static NUMBER: AtomicU64 = AtomicU64::new(0);
 
 impl Load {
-    /// Starts so many clients; each asks the nodes in turn.
+    /// Starts the given number of clients. Each of them sends its requests to the nodes in turn.
     pub fn start(kitchen: &Kitchen, ledger: &Ledger, clients: usize) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let urls: Vec<String> = kitchen.nodes.keys().map(|id| kitchen.url(*id, "/v1/orders")).collect();
@@ -55,7 +55,7 @@ impl Load {
                     let order = http.put(format!("{url}/{id}")).json(&json!({ "items": ["margherita"] }));
                     match order.send().await {
                         Ok(answer) if answer.status().is_success() => drop(ledger.ids().insert(id)),
-                        // Nobody knows: nothing was promised.
+                        // The order was not acknowledged, so it may be lost.
                         _ => tokio::time::sleep(std::time::Duration::from_millis(5)).await,
                     }
                 }
@@ -64,21 +64,21 @@ impl Load {
         Self { clients: (0..clients).map(client).collect(), stop }
     }
 
-    /// Stops the clients and waits for them.
+    /// Stops the clients, and waits until they have finished.
     pub fn end(self, kitchen: &Kitchen) {
         self.stop.store(true, Relaxed);
         for client in self.clients {
-            kitchen.runtime.block_on(client).expect("a client does not panic");
+            kitchen.runtime.block_on(client).expect("the client has not panicked");
         }
     }
 }
 
-/// Waits until so many orders were acknowledged.
+/// Waits until `count` orders have been acknowledged.
 pub fn wait_for_orders(ledger: &Ledger, count: usize) {
-    wait_for(&format!("{count} orders"), || (ledger.len() >= count).then_some(()));
+    wait_for(&format!("{count} acknowledged orders"), || (ledger.len() >= count).then_some(()));
 }
 
-/// Every order as one node has it, without what time changes.
+/// Returns the number, status and items of every order on a node, by ID. Returns None if the node does not respond.
 pub fn orders_at(kitchen: &Kitchen, id: u64) -> Option<BTreeMap<String, Value>> {
     let (mut orders, mut cursor) = (BTreeMap::new(), String::new());
     loop {
@@ -97,16 +97,16 @@ pub fn orders_at(kitchen: &Kitchen, id: u64) -> Option<BTreeMap<String, Value>> 
     }
 }
 
-/// All these nodes have applied the same, have the same orders, and every acknowledged one is among them.
+/// Waits until the given nodes have applied the same log entries and have the same orders. Asserts that they have every acknowledged order.
 pub fn assert_nothing_lost(kitchen: &Kitchen, ids: &[u64], ledger: &Ledger) {
     let lost = lost_orders(kitchen, ids, ledger);
     let logs: Vec<String> = ids.iter().map(|id| kitchen.nodes[id].log_end()).collect();
-    assert!(lost.is_empty(), "acknowledged and lost: {lost:?}\n{}", logs.join("\n--\n"));
+    assert!(lost.is_empty(), "lost acknowledged orders: {lost:?}\n{}", logs.join("\n--\n"));
 }
 
-/// The acknowledged orders that the replicas, once they agree, do not have.
+/// Waits until the given nodes have applied the same log entries and have the same orders. Returns the acknowledged orders that they have lost.
 pub fn lost_orders(kitchen: &Kitchen, ids: &[u64], ledger: &Ledger) -> Vec<String> {
-    let orders = wait_for("replicas that agree", || {
+    let orders = wait_for("the replicas to have the same orders", || {
         let all: Vec<_> = ids.iter().map(|id| orders_at(kitchen, *id)).collect::<Option<_>>()?;
         let applied = |id: &u64| kitchen.get(*id, "/v1/cluster").body["log"]["applied"].as_u64();
         let applied: Vec<_> = ids.iter().map(applied).collect::<Option<_>>()?;

@@ -1,7 +1,7 @@
-//! Storage, power and clocks of real controllers, broken on purpose: disks that are full, damaged, old or forget what was not synced, and
-//! clocks that jump. Clients keep every order that was acknowledged; all of them must be there at the end, on every replica.
+//! Tests real controllers with full disks, damaged or outdated files, data lost in a power cut, and clocks that jump. Clients record every
+//! acknowledged order. At the end, every replica must have all of them.
 //!
-//! `make power ROUNDS=100 SEED=7` cuts the power for longer.
+//! `make power ROUNDS=100 SEED=7` runs more power cuts.
 
 mod clocks;
 mod damage;

@@ -1,18 +1,21 @@
-/* A disk that forgets at a power cut what was not synced: preloaded into a controller, it journals what the disk has been promised.
+/* A preloaded library that records which of a controller's data would survive a power cut. disk.rs reads the journal.
  *
- * POWERLOSS_ROOT: the directory that is watched (absolute). POWERLOSS_VAULT: a directory of the same file system that gets a hard link
- * to every file that ever was below the root, named by its inode, so that inodes are never reused and content outlives its names.
- * POWERLOSS_JOURNAL: the file that gets the lines. POWERLOSS_LIE: if set, a sync of a file whose name ends so is answered and not done.
+ *   POWERLOSS_ROOT      absolute path of the directory to watch
+ *   POWERLOSS_VAULT     directory on the same file system, for hard links to all files that have ever been below the root. The name of a link
+ *                       is the file's inode number. The links preserve deleted files, and prevent inode numbers from being reused.
+ *   POWERLOSS_JOURNAL   path of the journal
+ *   POWERLOSS_LIE       optional: for files with this suffix, syncing reports success without doing anything
  *
- * A line is written after what it tells of, so that a kill in between leaves the disk with less. Changes of names hold a lock until
- * their line is written; a directory's sync holds it too: what the journal shows before the sync was done before the sync.
+ * Each change is recorded after it has been made. If the process is killed in between, the change is missing from the journal, which is the
+ * worst case. A name change holds a lock until it is recorded, and syncing a directory takes the same lock. So every name change that precedes a
+ * sync in the journal was made before that sync.
  *
- *   C ino path        a new file              S ino size   its first `size` bytes are on disk
- *   R ino from\tto    renamed                 T ino size   cut, or grown, to `size`
- *   U path            unlinked                M path / X path   directory made / removed
- *   D path            the names in this directory are on disk
+ *   C ino path        created a file          S ino size   the first `size` bytes are on disk
+ *   R ino from\tto    renamed a file          T ino size   truncated or extended a file to `size`
+ *   U path            deleted a file          M path / X path   created / removed a directory
+ *   D path            the file names in this directory are on disk
  *
- * It never changes what a call does or answers (but for POWERLOSS_LIE), and computes nothing: that is done by disk.rs. */
+ * Apart from POWERLOSS_LIE, the library never changes the effect or result of a call. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -49,7 +52,7 @@ __attribute__((constructor)) static void start(void) {
     if (journal < 0) abort();
 }
 
-/* The path below the root, or NULL if it is elsewhere. The root itself is "". */
+/* Returns the path relative to the root, or NULL if it is outside the root. The root itself is "". */
 static const char *below(const char *path) {
     if (journal < 0 || !path) return NULL;
     size_t length = strlen(root);
@@ -80,7 +83,7 @@ static void tell(const char *format, ...) {
     va_start(values, format);
     int length = vsnprintf(line, sizeof line, format, values);
     va_end(values);
-    /* Half a line would make the whole journal worthless. */
+    /* The journal can't be read if it contains an incomplete line. */
     if (write(journal, line, length) != length) abort();
 }
 
@@ -139,7 +142,7 @@ static int syncing(int (*real)(int), int fd) {
     }
     size_t length = strlen(name), suffix = lie ? strlen(lie) : 0;
     if (lie && length >= suffix && strcmp(name + length - suffix, lie) == 0) return 0;
-    /* The size from before: what is written meanwhile may not be in. */
+    /* Record the size before the sync, because data written during the sync may not be included. */
     int done = real(fd);
     if (done == 0) tell("S %lu %lld\n", (unsigned long)before.st_ino, (long long)before.st_size);
     return done;

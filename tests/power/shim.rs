@@ -1,11 +1,11 @@
-//! A preloaded library, compiled from one file of C beside this one.
+//! Compiles a C file from this directory into a library that can be preloaded.
 
 use std::path::PathBuf;
 use std::process::Command;
 
 use tempfile::TempDir;
 
-/// A compiled shim; gone with its value.
+/// A compiled library. Its file is deleted when the value is dropped.
 pub struct Shim {
     library: PathBuf,
     _dir: TempDir,
@@ -13,20 +13,20 @@ pub struct Shim {
 
 impl Shim {
     pub fn compile(name: &str, source: &str) -> Self {
-        let dir = tempfile::tempdir().expect("a temporary folder");
+        let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let (file, library) = (dir.path().join(name), dir.path().join("shim.so"));
-        std::fs::write(&file, source).expect("the folder can be written");
+        std::fs::write(&file, source).expect("the directory is writable");
         let mut cc = Command::new("cc");
         cc.args(["-O1", "-Wall", "-Wextra", "-shared", "-fPIC", "-o"])
             .arg(&library)
             .arg(&file)
             .args(["-ldl", "-pthread"]);
-        let made = cc.output().expect("a C compiler: building RocksDB needs one too");
+        let made = cc.output().expect("a C compiler is installed");
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
         Self { library, _dir: dir }
     }
 
-    /// The variable that loads it.
+    /// Returns the environment variable that preloads the library.
     pub fn preload(&self) -> (String, PathBuf) {
         ("LD_PRELOAD".to_owned(), self.library.clone())
     }

@@ -1,5 +1,5 @@
-//! A kitchen of real controller processes on this machine, each with a data directory of its own, and clients that keep what was
-//! acknowledged. Every process ends with its value, also when a test fails. Nothing here breaks anything: the tests do.
+//! Runs a kitchen with several controller processes, each with its own data directory, and provides a client for their APIs. The processes are
+//! killed when the value is dropped, even if a test fails.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -16,14 +16,14 @@ use tokio::runtime::Runtime;
 
 pub use super::patience::wait_for;
 
-/// One controller: its files and addresses, and its process while it runs.
+/// A controller: its files and addresses, and its process if it is running.
 pub struct Node {
     pub id: u64,
     pub data_dir: PathBuf,
     pub peer: String,
     pub api: String,
     pub log: PathBuf,
-    /// Set for its next process.
+    /// Environment variables for the next start.
     pub environment: Vec<(String, PathBuf)>,
     broker: String,
     config: PathBuf,
@@ -50,15 +50,15 @@ impl Node {
         command
     }
 
-    /// Starts it; what it says is appended to its log.
+    /// Starts the process. Its output is appended to the log.
     pub fn start(&mut self) {
-        let log = File::options().create(true).append(true).open(&self.log).expect("the folder can be written");
+        let log = File::options().create(true).append(true).open(&self.log).expect("the directory is writable");
         let mut command = self.command();
-        command.stdout(log.try_clone().expect("a handle")).stderr(log);
+        command.stdout(log.try_clone().expect("the file handle can be cloned")).stderr(log);
         self.process = Some(command.spawn().expect("the program was built with the tests"));
     }
 
-    /// SIGKILL.
+    /// Kills the process (SIGKILL).
     pub fn kill(&mut self) {
         if let Some(mut process) = self.process.take() {
             let _ = process.kill();
@@ -67,26 +67,27 @@ impl Node {
     }
 
     pub fn signal(&self, signal: Signal) {
-        let process = self.process.as_ref().expect("it runs");
-        kill_process(Pid::from_raw(process.id() as i32).expect("a process has a number"), signal).expect("it is ours");
+        let process = self.process.as_ref().expect("the process is running");
+        kill_process(Pid::from_raw(process.id() as i32).expect("the process ID is not 0"), signal)
+            .expect("the process can receive signals");
     }
 
-    /// The exit code, if it ended by itself.
+    /// Returns the exit code if the process has exited on its own.
     pub fn ended(&mut self) -> Option<i32> {
-        let status = self.process.as_mut()?.try_wait().expect("it is ours")?;
+        let status = self.process.as_mut()?.try_wait().expect("the child's status can be read")?;
         Some(status.code().unwrap_or(-1))
     }
 
-    /// Waits until it has ended by itself, and returns how, with its last sentence.
+    /// Waits until the process has exited on its own. Returns its exit code and error message.
     pub fn end(&mut self) -> (i32, String) {
-        let code = wait_for(&format!("node {} ends by itself", self.id), || self.ended());
+        let code = wait_for(&format!("node {} to exit", self.id), || self.ended());
         self.process = None;
         let said = self.log_text();
         let last = said.lines().rev().find(|line| line.starts_with("brigade: ")).unwrap_or_default();
         (code, last.to_owned())
     }
 
-    /// Starts it and returns its refusal: code 70 and one clear sentence.
+    /// Starts the process, which must exit with code 70 and a clear error message. Returns the message.
     #[track_caller]
     pub fn refusal(&mut self) -> String {
         self.start();
@@ -109,19 +110,18 @@ impl Node {
     }
 }
 
-/// Addresses of loopback for so many nodes, which are this test program's alone.
+/// Returns loopback addresses for `N` nodes. Other test programs do not use them.
 fn free_addresses<const N: usize>() -> [[String; 3]; N] {
     [[(); 3]; N].map(|node| node.map(|()| Claim::for_good().expect("loopback has free ports").to_string()))
 }
 
-/// An answer of the API; status 0 is none.
+/// A response from the API. The status is 0 if there was no response.
 #[derive(Debug)]
 pub struct Answer {
     pub status: u16,
     pub body: Value,
 }
 
-/// The kitchen.
 pub struct Kitchen {
     pub nodes: BTreeMap<u64, Node>,
     pub runtime: Runtime,
@@ -131,17 +131,18 @@ pub struct Kitchen {
 }
 
 impl Kitchen {
-    /// Files and addresses of three nodes. `more` ends each configuration.
+    /// Prepares a kitchen with three nodes, without starting it. `more` is appended to each configuration.
     pub fn lay_out(more: &str) -> Self {
-        let dir = tempfile::tempdir().expect("a temporary folder");
-        let runtime = Runtime::new().expect("a runtime");
-        let http = Dialer::plain().http().timeout(Duration::from_secs(10)).build().expect("a client");
+        let dir = tempfile::tempdir().expect("a temporary directory can be created");
+        let runtime = Runtime::new().expect("the runtime can be created");
+        let http =
+            Dialer::plain().http().timeout(Duration::from_secs(10)).build().expect("the HTTP client can be built");
         let addresses: [_; 3] = free_addresses();
         let nodes = (1..).zip(addresses).map(|(id, own)| (id, Node::new(dir.path(), id, own))).collect();
         Self { nodes, runtime, http, dir, more: more.to_owned() }
     }
 
-    /// A kitchen of three that runs.
+    /// Starts a kitchen with three nodes.
     pub fn open(more: &str) -> Self {
         let mut kitchen = Self::lay_out(more);
         kitchen.start(&[1, 2, 3]);
@@ -149,7 +150,7 @@ impl Kitchen {
         kitchen
     }
 
-    /// Another node, known to itself alone.
+    /// Adds a node that the running nodes do not know yet.
     pub fn add(&mut self, id: u64) {
         let [own] = free_addresses();
         let node = Node::new(self.dir.path(), id, own);
@@ -161,14 +162,14 @@ impl Kitchen {
     }
 
     pub fn node(&mut self, id: u64) -> &mut Node {
-        self.nodes.get_mut(&id).expect("it was laid out")
+        self.nodes.get_mut(&id).expect("the node exists")
     }
 
-    /// Starts these controllers.
+    /// Starts the given controllers.
     pub fn start(&mut self, ids: &[u64]) {
         for id in ids {
             let text = self.config(*id);
-            std::fs::write(&self.nodes[id].config, text).expect("the folder can be written");
+            std::fs::write(&self.nodes[id].config, text).expect("the directory is writable");
             self.node(*id).start();
         }
     }
@@ -185,24 +186,24 @@ impl Kitchen {
         )
     }
 
-    /// Where devices connect.
+    /// Returns the URLs of the brokers.
     pub fn brokers(&self) -> Vec<String> {
         self.nodes.values().map(|n| format!("mqtt://{}", n.broker)).collect()
     }
 
-    /// Waits until these nodes are ready, know one leader, and have a menu.
+    /// Waits until the given nodes are ready and have a menu.
     pub fn wait_until_ready(&mut self, ids: &[u64]) {
         for id in ids {
-            wait_for(&format!("node {id} is ready"), || {
+            wait_for(&format!("node {id} to be ready"), || {
                 let ended = self.node(*id).ended();
-                assert!(ended.is_none(), "node {id} ended with {ended:?}:\n{}", self.nodes[id].log_end());
+                assert!(ended.is_none(), "node {id} exited with {ended:?}:\n{}", self.nodes[id].log_end());
                 (self.get(*id, "/readyz").status == 200).then_some(())
             });
-            wait_for("a menu", || self.get(*id, "/v1/recipes").body["items"].get(0).map(|_| ()));
+            wait_for("the menu", || self.get(*id, "/v1/recipes").body["items"].get(0).map(|_| ()));
         }
     }
 
-    /// Asks one node.
+    /// Sends a GET request to a node.
     pub fn get(&self, id: u64, path: &str) -> Answer {
         self.send(self.http.get(self.url(id, path)))
     }
@@ -228,24 +229,24 @@ impl Kitchen {
         })
     }
 
-    /// Who leads, by the word of the leader itself.
+    /// Waits until a node reports that it is in charge, and returns the node's ID.
     pub fn leader(&self) -> u64 {
-        wait_for("somebody is in charge", || {
+        wait_for("a node to take charge", || {
             let in_charge = |id: &&u64| self.get(**id, "/v1/cluster").body["tenure"]["in_charge"] == true;
             self.nodes.keys().find(in_charge).copied()
         })
     }
 
-    /// One that does not lead, and runs.
+    /// Returns a running node that is not in charge.
     pub fn follower(&self) -> u64 {
         let leader = self.leader();
         let runs = |n: &&Node| n.id != leader && n.process.is_some();
-        self.nodes.values().find(runs).expect("three of three run").id
+        self.nodes.values().find(runs).expect("another node is running").id
     }
 
-    /// Orders one margherita until it is accepted.
+    /// Orders one margherita. Retries until the order is accepted.
     pub fn order(&self, at: u64, id: &str) {
-        wait_for(&format!("order {id} is accepted"), || {
+        wait_for(&format!("order {id} to be accepted"), || {
             let answer = self.put(at, &format!("/v1/orders/{id}"), json!({ "items": ["margherita"] }));
             matches!(answer.status, 200 | 201).then_some(())
         });

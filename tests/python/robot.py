@@ -1,4 +1,6 @@
-"""A robot before the oven (prep, load, discard), after docs/device-protocol.md and docs/firmware.md, without any of Brigade's code.
+"""A before-oven robot (prep, load, discard), based only on docs/devices/protocol.md and docs/devices/firmware.md, not on Brigade's code.
+
+Rule numbers in comments refer to protocol.md.
 
 Usage: robot.py mqtt://host:port[,mqtt://host:port…] kitchen id
 """
@@ -23,7 +25,7 @@ class Robot:
         self.hold, self.zone, self.zone_at, self.lease_held, self.paused_at = [False, -1], [False, -1], 0, False, None
         self.inbox, self.client, self.up, self.changed, self.retry_at = queue.Queue(), None, False, False, 0
 
-    # Talking
+    # Sending
     def topic(self, leaf):
         return f"brigade/v1/{self.kitchen}/{self.me}/{leaf}"
 
@@ -58,7 +60,7 @@ class Robot:
     # Connecting (rules 1 and 8)
     def connect(self):
         self.n, url = self.n + 1, urlparse(self.brokers[0])
-        # paho-mqtt 2 asks which callbacks we speak; 1.6 (Debian's) does not know the question.
+        # paho-mqtt 2 requires the version of the callbacks. Debian's version 1.6 does not have this parameter.
         api = [mqtt.CallbackAPIVersion.VERSION2] if hasattr(mqtt, "CallbackAPIVersion") else []
         client = mqtt.Client(*api, f"{self.kitchen}.{self.me}", protocol=mqtt.MQTTv5)
         client.will_set(self.topic("conn"), json.dumps({"v": 1, "boot": self.boot, "n": self.n, "st": "LOST"}), 1, True)
@@ -82,7 +84,7 @@ class Robot:
         self.brokers.append(self.brokers.pop(0))
         self.retry_at = now() + random.randrange(1000)
 
-    # Hearing (rules 2, 4, 5, 7, 10)
+    # Receiving (rules 2, 4, 5, 7, 10)
     def hear(self, what, payload, retained):
         if what == "up":
             self.up, self.unanswered, self.beat_at = True, 0, now() + self.hb_ms
@@ -116,7 +118,7 @@ class Robot:
             self.brokers += [b for b in m["brokers"] if b not in self.brokers]
 
     def hear_all(self, m):
-        if m["epoch"] == self.epoch and "zone" not in m and m["idx"] > self.zone[1]:  # this robot stands in no zone
+        if m["epoch"] == self.epoch and "zone" not in m and m["idx"] > self.zone[1]:  # this robot belongs to no zone
             self.zone, self.zone_at, self.changed = [m["op"] == "hold", m["idx"]], now(), True
             self.lease_held = self.lease_held and self.zone[0]
 
@@ -146,7 +148,7 @@ class Robot:
             return self.answer(id, "STALE_BOOT" if m["boot"] != self.boot else "STALE_EPOCH")
         if id in self.known or op in ("state.get", "facts.get"):
             op == "facts.get" and self.say_facts()
-            return self.changed or self.say_state()  # what has changed is shown anyway, under the next rev
+            return self.changed or self.say_state()  # a change is reported anyway, with the next revision
         task = m.get("task") or {}
         key = (task["id"], task["att"]) if op in ("task.start", "task.cancel", "ack") else None
         mine, active = self.tasks.get(key), [t for t in self.tasks.values() if t["st"] not in OVER]
@@ -200,7 +202,7 @@ class Robot:
         self.beat()
         return "DONE"
 
-    # Doing (rules 4, 6, 8, 9)
+    # Working (rules 4, 6, 8, 9)
     def held(self):
         return self.hold[0] or self.zone[0] or self.lease_held
 

@@ -1,4 +1,4 @@
-//! A replica's data directory of each release is opened, its orders are there, and it takes new ones.
+//! Starts a controller with the data directory of each release. The old orders must still exist, and the controller must accept new ones.
 
 use std::fs::File;
 use std::path::Path;
@@ -10,17 +10,18 @@ use flate2::write::GzEncoder;
 use crate::process::Kitchen;
 use crate::releases;
 
-/// What the kitchen in the directory had finished, and what it had not begun when it was left.
+/// Orders that were ready when the data directory was archived.
 const READY: [&str; 3] = ["table-1", "table-2", "table-3"];
+/// Orders that had not been started at that time.
 const OPEN: [&str; 2] = ["table-4", "table-5"];
 
 #[test]
-fn every_releases_data_directory_is_opened_and_its_orders_are_served() {
+fn data_directory_of_every_release_can_be_used() {
     for release in releases() {
-        let dir = tempfile::tempdir().expect("a temporary folder");
+        let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let data = dir.path().join("data");
-        let archive = File::open(release.join("data.tar.gz")).expect("the directory is on file");
-        tar::Archive::new(GzDecoder::new(archive)).unpack(&data).expect("it is whole");
+        let archive = File::open(release.join("data.tar.gz")).expect("the archived data directory exists");
+        tar::Archive::new(GzDecoder::new(archive)).unpack(&data).expect("the archive can be unpacked");
         let kitchen = Kitchen::open_with(|node| node.data_dir = data).with_devices();
         for order in READY.into_iter().chain(OPEN) {
             kitchen.wait_until_ready(order);
@@ -30,17 +31,17 @@ fn every_releases_data_directory_is_opened_and_its_orders_are_served() {
         let records = kitchen.get("/v1/food-safety").body;
         assert!(records["items"].as_array().is_some_and(|items| items.len() >= 6), "{records}");
         let rules = kitchen.get("/v1/cluster").body["rules"].clone();
-        assert_eq!(rules, brigade::kitchen::Rules::NEWEST.0, "the node is alone, and knows the newest rules");
+        assert_eq!(rules, brigade::kitchen::Rules::NEWEST.0, "a single node must switch to the newest rules version");
     }
 }
 
 #[test]
-#[ignore = "writes the golden data directory of a new release: see docs/UPGRADES.md"]
-fn the_data_directory_of_this_release_is_written_once() {
+#[ignore = "creates the golden data directory for a new release; see docs/operate/replicas.md"]
+fn create_data_directory_for_this_release() {
     let newest = brigade::kitchen::Rules::NEWEST.to_string();
     let release = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/releases").join(newest);
     let path = release.join("data.tar.gz");
-    assert!(!path.exists(), "{} is there: it never changes", path.display());
+    assert!(!path.exists(), "{} exists, and must not be changed", path.display());
     let mut kitchen = Kitchen::open().with_devices();
     READY.iter().for_each(|order| kitchen.order(order));
     READY.iter().for_each(|order| kitchen.wait_until_ready(order));
@@ -48,9 +49,9 @@ fn the_data_directory_of_this_release_is_written_once() {
     OPEN.iter().for_each(|order| kitchen.order(order));
     assert_eq!(kitchen.post("/v1/kitchen/resume", "{}").status, 200);
     kitchen.process.kill();
-    std::fs::create_dir_all(&release).expect("the folder can be made");
-    let file = GzEncoder::new(File::create(&path).expect("the file can be made"), Compression::best());
+    std::fs::create_dir_all(&release).expect("the directory can be created");
+    let file = GzEncoder::new(File::create(&path).expect("the file can be created"), Compression::best());
     let mut tar = tar::Builder::new(file);
     tar.append_dir_all(".", &kitchen.node.data_dir).expect("the directory can be read");
-    tar.into_inner().and_then(GzEncoder::finish).expect("the file can be written");
+    tar.into_inner().and_then(GzEncoder::finish).expect("the file is writable");
 }

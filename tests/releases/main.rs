@@ -1,8 +1,8 @@
-//! What every release wrote, this program still reads, and does the same with: its log, its rows, and a data directory of its.
+//! Tests that the current program can read the logs and data directories of every release, and computes the same state from them.
 //!
-//! A release leaves `tests/golden/releases/N/` behind, N being the rules that it brought: `log-SEED.gz` and `states-SEED.txt` (from
-//! runs of the simulation), and `data.tar.gz` (a replica's directory). docs/UPGRADES.md says when and how
-//! they are made. They are never made anew.
+//! The files of each release are in `tests/golden/releases/N/`, where N is the release's rules version: `log-SEED.gz` and `states-SEED.txt` come
+//! from runs of the simulation, and `data.tar.gz` is the data directory of a replica. docs/operate/replicas.md describes when and how to create
+//! these files. They are never changed.
 
 #[path = "../support/process.rs"]
 mod process;
@@ -12,11 +12,11 @@ mod log;
 
 use std::path::{Path, PathBuf};
 
-/// The releases, oldest first.
+/// Returns the directory of each release, oldest first.
 fn releases() -> Vec<PathBuf> {
     let all = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/releases");
     let mut found: Vec<(u32, PathBuf)> = std::fs::read_dir(all)
-        .expect("the golden files are there")
+        .expect("the golden files exist")
         .filter_map(|entry| {
             let path = entry.ok()?.path();
             Some((path.file_name()?.to_str()?.parse().ok()?, path))
@@ -27,7 +27,7 @@ fn releases() -> Vec<PathBuf> {
 }
 
 #[test]
-fn every_rules_that_this_program_knows_has_its_golden_files() {
+fn every_rules_version_has_golden_files() {
     let newest = brigade::kitchen::Rules::NEWEST.0;
     let numbers: Vec<String> =
         releases().iter().filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect();

@@ -1,18 +1,19 @@
-//! Answers are held against the description of their API: a status that is named there, the headers, and a body of its schema.
-#![allow(dead_code, reason = "each test program uses a part of it")]
+//! Checks responses against the API's OpenAPI description: the status must be described, required headers must be present, and the body must
+//! match the schema.
+#![allow(dead_code, reason = "each test program uses only some of the items")]
 
 use std::collections::BTreeMap;
 
 use jsonschema::{Draft, Registry, Resource, Validator};
 use serde_json::{Value, json};
 
-/// A description as its golden file has it, with a validator for each JSON body of each answer.
+/// An OpenAPI document, with a validator for the JSON body of each response.
 pub struct Description {
     pub document: Value,
     validators: BTreeMap<String, Validator>,
 }
 
-/// What a test got: status, headers by lower-case name, and text.
+/// A response that a test has received.
 pub struct Got<'a> {
     pub status: u16,
     pub headers: &'a reqwest::header::HeaderMap,
@@ -20,33 +21,36 @@ pub struct Got<'a> {
 }
 
 impl Description {
-    /// Reads a golden file.
+    /// Reads the document from a golden file.
     pub fn read(golden: &str) -> Self {
         let document: Value = serde_json::from_str(&std::fs::read_to_string(golden).unwrap()).unwrap();
         let validators = schemas(&document).into_iter().map(|(name, at)| (name, validator(&document, &at))).collect();
         Self { document, validators }
     }
 
-    /// The answer keeps to the description: a status that is named there, the headers, and a body of its schema.
+    /// Asserts that the status, headers and body of a response match the description.
     #[track_caller]
     pub fn check(&self, method: &str, path: &str, got: &Got) {
         let Self { document, validators } = self;
         let (method, status) = (method.to_lowercase(), got.status);
         let Some(described) = described_path(document, path) else {
-            assert!(status == 404 || status == 204, "{method} {path}: {status} for a path that is not described");
+            assert!(status == 404 || status == 204, "{method} {path}: status {status}, but the path is not described");
             return;
         };
         let operation = &document["paths"][&described][&method];
         if operation.is_null() {
             let fine = matches!(status, 405) || matches!(method.as_str(), "head" | "options");
-            assert!(fine, "{method} {path}: {status} for a method that is not described");
+            assert!(fine, "{method} {path}: status {status}, but the method is not described");
             return;
         }
         let response = resolved(document, &operation["responses"][status.to_string()]);
-        assert!(!response.is_null(), "{method} {described}: {status} is not described: {}", got.text);
+        assert!(!response.is_null(), "{method} {described}: status {status} is not described: {}", got.text);
         for (name, header) in response["headers"].as_object().into_iter().flatten() {
             let is_optional = resolved(document, header)["required"] != true;
-            assert!(is_optional || got.headers.contains_key(name), "{method} {described}: {status} lacks {name}");
+            assert!(
+                is_optional || got.headers.contains_key(name),
+                "{method} {described}: the response with status {status} has no header {name}"
+            );
         }
         let Some(media) = got.headers.get("content-type").map(|v| v.to_str().unwrap()) else { return };
         if got.text.is_empty() && response["content"].is_null() {
@@ -64,18 +68,18 @@ impl Description {
     }
 }
 
-/// Compares what is served with the golden file, or writes it anew with `UPDATE_GOLDEN=1`.
+/// Asserts that the document from the API matches its golden file. `UPDATE_GOLDEN=1` updates the file.
 #[track_caller]
 pub fn is_golden(text: &str, golden: &str) {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(golden, text).unwrap();
     }
-    assert!(text == std::fs::read_to_string(golden).unwrap(), "UPDATE_GOLDEN=1 writes {golden} anew");
+    assert!(text == std::fs::read_to_string(golden).unwrap(), "set UPDATE_GOLDEN=1 to update {golden}");
     let document: Value = serde_json::from_str(text).unwrap();
     assert_eq!(document["openapi"].as_str().map(|v| &v[..3]), Some("3.1"));
 }
 
-/// Where each schema of an answer is, by method, path, status and media type.
+/// Returns a reference to the schema of each response, by method, path, status and media type.
 fn schemas(document: &Value) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     for (path, method, operation) in operations(document) {
@@ -94,7 +98,7 @@ fn schemas(document: &Value) -> BTreeMap<String, String> {
     found
 }
 
-/// What a reference leads to, or the thing itself.
+/// Returns the target of a reference. Returns any other value unchanged.
 pub fn resolved<'a>(document: &'a Value, thing: &'a Value) -> &'a Value {
     thing["$ref"].as_str().map_or(thing, |at| document.pointer(&at[1..]).unwrap())
 }
@@ -103,14 +107,14 @@ fn escape(part: &str) -> String {
     part.replace('~', "~0").replace('/', "~1").replace('{', "%7B").replace('}', "%7D")
 }
 
-/// A schema of the document, which refers to others there.
+/// Returns a validator for a schema in the document. The schema may refer to other schemas in the document.
 pub fn validator(document: &Value, at: &str) -> Validator {
     let whole = Registry::new().add("urn:api", Resource::from_contents(document.clone())).unwrap().prepare().unwrap();
     let options = jsonschema::options().with_draft(Draft::Draft202012).with_registry(&whole);
     options.build(&json!({ "$ref": format!("urn:api{at}") })).unwrap_or_else(|e| panic!("{at}: {e}"))
 }
 
-/// Path, method and operation.
+/// Returns the path, method and definition of every operation.
 pub fn operations(document: &Value) -> Vec<(String, String, Value)> {
     let paths = document["paths"].as_object().unwrap().iter();
     let each = paths.flat_map(|(path, item)| {
@@ -119,7 +123,7 @@ pub fn operations(document: &Value) -> Vec<(String, String, Value)> {
     each.collect()
 }
 
-/// The path of the description that a request's path is one of; a word goes before `{id}`.
+/// Returns the path in the description that matches a request's path. A literal segment takes precedence over `{id}`.
 fn described_path(document: &Value, path: &str) -> Option<String> {
     let asked: Vec<&str> = path.split('/').collect();
     let matches = |described: &str| {
@@ -130,12 +134,13 @@ fn described_path(document: &Value, path: &str) -> Option<String> {
     paths.filter(|described| matches(described)).min_by_key(|described| described.matches('{').count()).cloned()
 }
 
-/// Every operation has a name of its own, a summary and an answer; references lead somewhere; examples keep to their schemas.
+/// Asserts that every operation has a unique ID, a summary and a successful response, that all references are valid, and that all examples
+/// match their schemas.
 pub fn check_document(document: &Value) {
     let mut names = std::collections::BTreeSet::new();
     for (path, method, operation) in operations(document) {
         let name = operation["operationId"].as_str().unwrap_or_default().to_owned();
-        assert!(!name.is_empty() && names.insert(name), "{method} {path} has no name of its own");
+        assert!(!name.is_empty() && names.insert(name), "{method} {path} has no unique operation ID");
         let summary = operation["summary"].as_str().unwrap_or_default();
         assert!(!summary.is_empty() && !summary.starts_with('`'), "{method} {path}: {summary:?}");
         assert!(
@@ -155,12 +160,12 @@ pub fn check_document(document: &Value) {
     }
 }
 
-/// Whatever is referred to is there.
+/// Asserts that every reference has a target.
 fn check_references(document: &Value, part: &Value) {
     match part {
         Value::Object(members) => {
             if let Some(at) = members.get("$ref").and_then(Value::as_str) {
-                assert!(document.pointer(&at[1..]).is_some(), "{at} leads nowhere");
+                assert!(document.pointer(&at[1..]).is_some(), "{at} does not exist");
             }
             members.values().for_each(|part| check_references(document, part));
         }

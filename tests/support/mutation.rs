@@ -1,5 +1,6 @@
-//! Arbitrary bytes, and valid ones that were damaged: flipped, cut, spliced, repeated, with extreme numbers and deep nesting. `survives`
-//! says what every decoder owes. It knows no format; also included by the tests inside `crates/replica/src/` and `crates/controller/src/http/`.
+//! Generates input for decoders: arbitrary bytes, and valid input with mutations such as flipped bits, missing or repeated parts, extreme
+//! numbers and deep nesting. `survives` checks the rules that apply to every decoder. Tests in `crates/replica/src/` and
+//! `crates/controller/src/http/` also include this file.
 
 use std::fmt::Display;
 
@@ -7,9 +8,9 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use proptest::test_runner::TestCaseResult;
 
-/// One kind of damage.
+/// A mutation of valid input.
 #[derive(Clone, Debug)]
-enum Damage {
+enum Mutation {
     Flip(Index, u8),
     Set(Index, u8),
     Cut(Index, Index),
@@ -35,7 +36,8 @@ const NUMBERS: [&str; 12] = [
     "0.1234567890123456789",
 ];
 
-/// Openings of JSON, TOML and MessagePack; the last three claim four billion bytes, elements and pairs that never come.
+/// The first bytes of nested values in JSON, TOML and MessagePack. The last three declare a length of four billion bytes, elements or pairs, but
+/// contain none of them.
 const OPENINGS: [&[u8]; 9] = [
     b"[",
     b"{\"a\":",
@@ -48,35 +50,35 @@ const OPENINGS: [&[u8]; 9] = [
     b"\xdf\xff\xff\xff\xff",
 ];
 
-fn damage() -> impl Strategy<Value = Damage> {
+fn mutation() -> impl Strategy<Value = Mutation> {
     let at = any::<Index>;
     let number = prop::sample::select(NUMBERS.to_vec());
     let opening = prop::sample::select(OPENINGS.to_vec());
     prop_oneof![
-        (at(), 0..8u8).prop_map(|(at, bit)| Damage::Flip(at, bit)),
-        (at(), any::<u8>()).prop_map(|(at, byte)| Damage::Set(at, byte)),
-        (at(), at()).prop_map(|(from, to)| Damage::Cut(from, to)),
-        (at(), at(), at(), 1..60usize).prop_map(|(of, from, at, length)| Damage::Splice(of, from, at, length)),
-        (at(), 1..40usize, 2..60usize).prop_map(|(at, length, times)| Damage::Repeat(at, length, times)),
-        (at(), number).prop_map(|(at, number)| Damage::Number(at, number)),
+        (at(), 0..8u8).prop_map(|(at, bit)| Mutation::Flip(at, bit)),
+        (at(), any::<u8>()).prop_map(|(at, byte)| Mutation::Set(at, byte)),
+        (at(), at()).prop_map(|(from, to)| Mutation::Cut(from, to)),
+        (at(), at(), at(), 1..60usize).prop_map(|(of, from, at, length)| Mutation::Splice(of, from, at, length)),
+        (at(), 1..40usize, 2..60usize).prop_map(|(at, length, times)| Mutation::Repeat(at, length, times)),
+        (at(), number).prop_map(|(at, number)| Mutation::Number(at, number)),
         (at(), opening, prop_oneof![Just(1usize), 2..200usize, Just(5_000)])
-            .prop_map(|(at, opening, times)| Damage::Nest(at, opening, times)),
-        (at(), prop::collection::vec(any::<u8>(), 1..9)).prop_map(|(at, bytes)| Damage::Insert(at, bytes)),
+            .prop_map(|(at, opening, times)| Mutation::Nest(at, opening, times)),
+        (at(), prop::collection::vec(any::<u8>(), 1..9)).prop_map(|(at, bytes)| Mutation::Insert(at, bytes)),
     ]
 }
 
-/// A member of the corpus, whole or damaged up to four times; now and then something arbitrary.
+/// Generates an element of the corpus with up to four mutations or, in one out of ten cases, arbitrary bytes.
 pub fn mutated(corpus: Vec<Vec<u8>>) -> impl Strategy<Value = Vec<u8>> {
-    let damages = prop::collection::vec(damage(), 0..5);
-    let valid = (any::<Index>(), damages).prop_map(move |(which, damages)| {
+    let mutations = prop::collection::vec(mutation(), 0..5);
+    let valid = (any::<Index>(), mutations).prop_map(move |(which, mutations)| {
         let bytes = which.get(&corpus).clone();
-        damages.into_iter().fold(bytes, |bytes, damage| damage.done_to(bytes, &corpus))
+        mutations.into_iter().fold(bytes, |bytes, mutation| mutation.apply(bytes, &corpus))
     });
     prop_oneof![9 => valid, 1 => prop::collection::vec(any::<u8>(), 0..400)]
 }
 
-impl Damage {
-    fn done_to(self, mut bytes: Vec<u8>, corpus: &[Vec<u8>]) -> Vec<u8> {
+impl Mutation {
+    fn apply(self, mut bytes: Vec<u8>, corpus: &[Vec<u8>]) -> Vec<u8> {
         let place = |at: Index, bytes: &[u8]| at.index(bytes.len() + 1);
         match self {
             _ if bytes.is_empty() => {}
@@ -112,7 +114,7 @@ impl Damage {
     }
 }
 
-/// Puts the number in the place of one that stands there as text, if there is any.
+/// Replaces one of the numbers in the input, if it contains any.
 fn replace_number(bytes: &mut Vec<u8>, at: Index, number: &str) {
     let begins = |n: &usize| bytes[*n].is_ascii_digit() && (*n == 0 || !bytes[*n - 1].is_ascii_digit());
     let numbers: Vec<usize> = (0..bytes.len()).filter(begins).collect();
@@ -124,8 +126,8 @@ fn replace_number(bytes: &mut Vec<u8>, at: Index, number: &str) {
     bytes.splice(from..to, number.bytes());
 }
 
-/// What every decoder owes: no panic; an error that says what is wrong, in one piece; or a value that encodes to something that decodes
-/// to the same.
+/// Checks the rules that apply to every decoder: it must not panic, and must return either a clear error or a value. Encoding the value and
+/// decoding it again must yield the same value.
 pub fn survives<T, E: Display>(
     bytes: &[u8],
     decode: impl Fn(&[u8]) -> Result<T, E>,
@@ -135,8 +137,12 @@ pub fn survives<T, E: Display>(
         Ok(value) => {
             let encoded = encode(&value);
             match decode(&encoded) {
-                Ok(again) => prop_assert_eq!(encode(&again), encoded, "it encodes to something else"),
-                Err(error) => prop_assert!(false, "what it encodes to is refused: {}", error),
+                Ok(again) => prop_assert_eq!(
+                    encode(&again),
+                    encoded,
+                    "the value has changed after encoding and decoding it again"
+                ),
+                Err(error) => prop_assert!(false, "the encoded value can't be decoded: {}", error),
             }
         }
         Err(error) => says_what_is_wrong(&error.to_string())?,
@@ -144,14 +150,14 @@ pub fn survives<T, E: Display>(
     Ok(())
 }
 
-/// An error of a few words at least, that does not repeat a whole flood.
+/// Checks that an error message is neither almost empty nor extremely long.
 pub fn says_what_is_wrong(error: &str) -> TestCaseResult {
-    prop_assert!(error.trim().len() >= 8, "it says too little: {error:?}");
-    prop_assert!(error.len() < 50_000, "it says too much: {} bytes", error.len());
+    prop_assert!(error.trim().len() >= 8, "the error message is too short: {error:?}");
+    prop_assert!(error.len() < 50_000, "the error message is too long: {} bytes", error.len());
     Ok(())
 }
 
-/// `PROPTEST_CASES` looks longer; no file of regressions is written.
+/// Returns a configuration for proptest. `PROPTEST_CASES` overrides the number of cases. Failures are not saved to a file.
 pub fn cases(cases: u32) -> ProptestConfig {
     let cases = std::env::var("PROPTEST_CASES").ok().and_then(|n| n.parse().ok()).unwrap_or(cases);
     ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }

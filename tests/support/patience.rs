@@ -1,11 +1,11 @@
-//! How long tests wait for other processes, in one place.
+//! Waits for other processes, with a common time limit.
 
 use std::time::{Duration, Instant};
 
-/// How long anything may take: the machine may be busy with other tests.
+/// Time limit for `wait_for`. It is long, because the machine may be busy with other tests.
 pub const PATIENCE: Duration = Duration::from_secs(90);
 
-/// Asks until there is an answer.
+/// Calls `ask` repeatedly until it returns a value. Panics after `PATIENCE`; `what` completes the message "timed out waiting for …".
 #[track_caller]
 pub fn wait_for<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
     let limit = Instant::now() + PATIENCE;
@@ -15,5 +15,5 @@ pub fn wait_for<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
         }
         std::thread::sleep(Duration::from_millis(20));
     }
-    panic!("after {} s not yet: {what}", PATIENCE.as_secs());
+    panic!("timed out after {} s waiting for {what}", PATIENCE.as_secs());
 }

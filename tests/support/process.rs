@@ -1,5 +1,5 @@
-//! The program as processes, for tests: a kitchen of one node, its devices, and a client. Every process ends with its value.
-#![allow(dead_code, reason = "each test program uses a part of it")]
+//! Runs a kitchen with one node, and its devices, in separate processes. Dropping a `Process` or `Kitchen` kills its processes.
+#![allow(dead_code, reason = "each test program uses only some of the items")]
 
 #[path = "patience.rs"]
 mod patience;
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 pub use patience::{PATIENCE, wait_for};
 
-/// The program, with an environment that asks for backtraces: none may show.
+/// Returns a command that runs the program. It enables backtraces, so that tests can detect a panic in the output.
 pub fn brigade(args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_brigade"));
     command
@@ -27,12 +27,12 @@ pub fn brigade(args: &[&str]) -> Command {
     command
 }
 
-/// An address of loopback that is this test program's alone.
+/// Returns a loopback address that only this test program uses.
 pub fn free_address() -> String {
     Claim::for_good().expect("loopback has free ports").to_string()
 }
 
-/// What a process said before it ended, and how.
+/// The output and exit status of a process that has ended.
 pub struct Ended {
     pub status: ExitStatus,
     pub stdout: String,
@@ -45,29 +45,29 @@ impl Ended {
     }
 }
 
-/// Runs a command that must end by itself. One that does not is killed, and the test fails.
+/// Runs a command, and waits until it has exited. Kills it and panics if it takes too long.
 pub fn run(mut command: Command) -> Ended {
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program was built");
     let until = Instant::now() + PATIENCE;
-    while child.try_wait().expect("a child can be asked").is_none() {
+    while child.try_wait().expect("the child's status can be read").is_none() {
         if Instant::now() > until {
             let _ = child.kill();
-            panic!("the command did not end by itself: {command:?}");
+            panic!("the command did not exit in time: {command:?}");
         }
         std::thread::sleep(Duration::from_millis(10));
     }
-    let output = child.wait_with_output().expect("a child can be read");
+    let output = child.wait_with_output().expect("the child's output can be read");
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
     Ended { status: output.status, stdout: text(output.stdout), stderr: text(output.stderr) }
 }
 
-/// A process that ends with its value.
+/// A process that is killed when the value is dropped.
 pub struct Process(Child);
 
 impl Process {
     pub fn start(mut command: Command, log: &Path) -> Self {
         let log =
-            || std::fs::OpenOptions::new().create(true).append(true).open(log).expect("the folder can be written");
+            || std::fs::OpenOptions::new().create(true).append(true).open(log).expect("the directory is writable");
         Self(command.stdout(log()).stderr(log()).spawn().expect("the program was built"))
     }
 
@@ -91,7 +91,7 @@ impl Drop for Process {
     }
 }
 
-/// A configuration of one node. Fields can be changed before it is written.
+/// Configuration for a node. Tests can change the fields before they write the file.
 #[derive(Clone)]
 pub struct Node {
     pub kitchen: String,
@@ -101,14 +101,14 @@ pub struct Node {
     pub api: String,
     pub broker: String,
     pub embedded_broker: Option<String>,
-    /// Who may use the API: fields of a table.
+    /// The fields of the TOML table `access`.
     pub access: String,
-    /// Lines at the end, for keys that a test gets wrong.
+    /// Lines to append to the configuration, for example with invalid keys.
     pub more: String,
 }
 
 impl Node {
-    /// A node with an embedded broker and ports of its own.
+    /// Creates the configuration for a node with an embedded broker and free ports.
     pub fn new(data_dir: PathBuf) -> Self {
         let broker = free_address();
         Self {
@@ -134,37 +134,37 @@ impl Node {
         )
     }
 
-    /// The first token of a closed kitchen, once it is drawn; None for an open one.
+    /// Waits for the first admin token and returns it, or returns None if the kitchen requires no tokens.
     fn token(&self) -> Option<String> {
         let path = self.data_dir.join("admin-token");
         let is_closed = !self.access.contains("open");
-        // One that a test left there is replaced by another.
+        // If a test has created a token file, wait until the node has replaced it.
         let before = std::fs::read_to_string(&path).ok();
-        let drawn = || std::fs::read_to_string(&path).ok().filter(|now| Some(now) != before.as_ref());
-        is_closed.then(|| wait_for("the first token", drawn).trim().to_owned())
+        let new_token = || std::fs::read_to_string(&path).ok().filter(|now| Some(now) != before.as_ref());
+        is_closed.then(|| wait_for("the first admin token", new_token).trim().to_owned())
     }
 
-    /// Writes the configuration beside the data directory.
+    /// Writes the configuration next to the data directory.
     pub fn write(&self, name: &str) -> PathBuf {
         let path = self.data_dir.with_file_name(name);
-        std::fs::write(&path, self.text()).expect("the folder can be written");
+        std::fs::write(&path, self.text()).expect("the directory is writable");
         path
     }
 }
 
-/// The same without what changes by itself.
+/// Removes JSON members whose values change over time.
 fn without_ages(value: Value) -> Value {
     match value {
         Value::Object(members) => {
-            let stays = |name: &str| !["since_ms", "promised_in_ms", "last_entry_at"].contains(&name);
-            members.into_iter().filter(|(name, _)| stays(name)).map(|(name, v)| (name, without_ages(v))).collect()
+            let is_stable = |name: &str| !["since_ms", "promised_in_ms", "last_entry_at"].contains(&name);
+            members.into_iter().filter(|(name, _)| is_stable(name)).map(|(name, v)| (name, without_ages(v))).collect()
         }
         Value::Array(items) => items.into_iter().map(without_ages).collect(),
         other => other,
     }
 }
 
-/// A kitchen of one node that runs.
+/// A running kitchen with one node.
 pub struct Kitchen {
     pub node: Node,
     pub dir: tempfile::TempDir,
@@ -173,11 +173,11 @@ pub struct Kitchen {
     others: Vec<Process>,
     http: reqwest::Client,
     runtime: tokio::runtime::Runtime,
-    /// What its requests carry, where access is by token.
+    /// Token for the requests, if the kitchen requires one.
     pub token: Option<String>,
 }
 
-/// An answer of the API.
+/// A response from the API.
 #[derive(Debug)]
 pub struct Answer {
     pub status: u16,
@@ -185,19 +185,19 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// The last part of the problem's type.
+    /// Returns the problem type without its prefix.
     pub fn problem(&self) -> &str {
         self.body["type"].as_str().and_then(|t| t.strip_prefix("urn:brigade:problem:")).unwrap_or("none")
     }
 }
 
 impl Kitchen {
-    /// One with an embedded broker.
+    /// Starts a kitchen with an embedded broker.
     pub fn open() -> Self {
         Self::open_at(None)
     }
 
-    /// One with this broker, or with an embedded one.
+    /// Starts a kitchen that uses the given broker, or an embedded one if `broker` is None.
     pub fn open_at(broker: Option<String>) -> Self {
         Self::open_with(|node| {
             if let Some(broker) = broker {
@@ -206,50 +206,50 @@ impl Kitchen {
         })
     }
 
-    /// One whose configuration is changed before it starts.
+    /// Starts a kitchen. `change` can modify its configuration.
     pub fn open_with(change: impl FnOnce(&mut Node)) -> Self {
-        let dir = tempfile::tempdir().expect("a temporary folder");
+        let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let mut node = Node::new(dir.path().join("data"));
         change(&mut node);
         let (config, log) = (node.write("node.toml"), dir.path().join("node.log"));
         let process = Process::start(brigade(&["controller", "--config", &config.to_string_lossy()]), &log);
-        let http = Dialer::plain().http().timeout(Duration::from_secs(10)).build().expect("a client");
+        let http =
+            Dialer::plain().http().timeout(Duration::from_secs(10)).build().expect("the HTTP client can be built");
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
-        let runtime = runtime.expect("a runtime");
+        let runtime = runtime.expect("the runtime can be created");
         let token = node.token();
         let kitchen = Self { node, dir, process, log, others: Vec::new(), http, runtime, token };
-        wait_for("a kitchen that is ready", || (kitchen.get("/readyz").status == 200).then_some(()));
-        wait_for("a menu and a broker", || {
+        wait_for("the kitchen to be ready", || (kitchen.get("/readyz").status == 200).then_some(()));
+        wait_for("the menu and the connection to the broker", || {
             let menu = kitchen.get("/v1/recipes").body["items"].as_array().is_some_and(|items| !items.is_empty());
             (menu && kitchen.get("/v1/cluster").body["tenure"]["brokers"][0]["connected"] == true).then_some(())
         });
         kitchen
     }
 
-    /// The built-in line of simulated devices, until they are all there.
+    /// Starts the built-in line of simulated devices, and waits until the kitchen is NORMAL.
     pub fn with_devices(mut self) -> Self {
         let args = ["device", "--kitchen", &self.node.kitchen, "--broker", &self.node.broker, "--speed-pct", "6000"];
         self.others.push(Process::start(brigade(&args), &self.dir.path().join("devices.log")));
-        wait_for("a kitchen that is NORMAL", || {
+        wait_for("the kitchen to be NORMAL", || {
             (self.get("/v1/kitchen").body["state"] == "NORMAL" && self.devices().len() == 11).then_some(())
         });
         self
     }
 
-    /// SIGKILL, and the same again.
+    /// Kills the controller (SIGKILL) and starts it again.
     pub fn restart(&mut self) {
         let config = self.dir.path().join("node.toml");
         self.process.kill();
         self.process = Process::start(brigade(&["controller", "--config", &config.to_string_lossy()]), &self.log);
-        wait_for("a kitchen that is ready", || (self.get("/readyz").status == 200).then_some(()));
+        wait_for("the kitchen to be ready", || (self.get("/readyz").status == 200).then_some(()));
     }
 
-    /// Where the API is.
+    /// Returns the URL of the API.
     pub fn api(&self) -> String {
         format!("http://{}", self.node.api)
     }
 
-    /// Runs something asynchronous.
     pub fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
@@ -268,7 +268,7 @@ impl Kitchen {
         self.send(request.body(body))
     }
 
-    /// Sends; status 0 is no answer.
+    /// Sends a request. The status is 0 if there is no response.
     fn send(&self, request: reqwest::RequestBuilder) -> Answer {
         let request = match &self.token {
             Some(token) => request.bearer_auth(token),
@@ -286,17 +286,17 @@ impl Kitchen {
         })
     }
 
-    /// Orders one margherita, which must be accepted.
+    /// Orders one margherita. Panics if the order is not accepted.
     pub fn order(&self, id: &str) {
         let answer = self.put(&format!("/v1/orders/{id}"), json!({ "items": ["margherita"] }).to_string());
-        assert_eq!(answer.status, 201, "order {id}: {:?}; the log ends:\n{}", answer.body, self.log_end());
+        assert_eq!(answer.status, 201, "order {id}: {:?}; end of the log:\n{}", answer.body, self.log_end());
     }
 
-    /// Waits until an order has ended, well.
+    /// Waits until an order is READY. Panics if it is FAILED or CANCELLED.
     pub fn wait_until_ready(&self, id: &str) {
-        wait_for(&format!("order {id}, READY"), || {
+        wait_for(&format!("order {id} to be READY"), || {
             let status = self.get(&format!("/v1/orders/{id}")).body["status"].clone();
-            assert!(status != "FAILED" && status != "CANCELLED", "order {id} ended {status}");
+            assert!(status != "FAILED" && status != "CANCELLED", "order {id} is {status}");
             (status == "READY").then_some(())
         });
     }
@@ -306,10 +306,10 @@ impl Kitchen {
     }
 
     pub fn payloads_refused(&self) -> u64 {
-        self.get("/v1/cluster").body["tenure"]["payloads_refused"].as_u64().expect("a controller counts")
+        self.get("/v1/cluster").body["tenure"]["payloads_refused"].as_u64().expect("the response contains the counter")
     }
 
-    /// All that a refused request must not change.
+    /// Returns the state that a refused request must not change.
     pub fn state(&self) -> Value {
         let paths = ["/v1/kitchen", "/v1/orders?status=all", "/v1/recipes", "/v1/devices"];
         Value::from_iter(paths.map(|path| without_ages(self.get(path).body)))
@@ -324,11 +324,16 @@ impl Kitchen {
         text.lines().rev().take(15).collect::<Vec<_>>().into_iter().rev().collect::<Vec<_>>().join("\n")
     }
 
-    /// The process lives, leads as before, and did not panic.
+    /// Asserts that the controller is running, is still in its first tenure, and has not panicked.
     pub fn assert_well(&mut self) {
-        assert!(self.process.is_running(), "the controller ended:\n{}", self.log_end());
-        assert!(!self.log_text().contains("panicked"), "the controller panicked:\n{}", self.log_end());
+        assert!(self.process.is_running(), "the controller has exited:\n{}", self.log_end());
+        assert!(!self.log_text().contains("panicked"), "the controller has panicked:\n{}", self.log_end());
         assert_eq!(self.get("/livez").status, 200);
-        assert_eq!(self.get("/v1/cluster").body["tenure"]["tenures"], 1, "the tenure ended:\n{}", self.log_end());
+        assert_eq!(
+            self.get("/v1/cluster").body["tenure"]["tenures"],
+            1,
+            "the first tenure has ended:\n{}",
+            self.log_end()
+        );
     }
 }

@@ -1,9 +1,9 @@
-//! The robot of another make: `robot.py`, written after docs/ alone.
+//! Runs `robot.py`. Like a third-party robot, it is based only on the documentation in docs/.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// A robot that ends with its test.
+/// A robot process that is killed when the value is dropped.
 pub struct Robot(Child);
 
 impl Drop for Robot {
@@ -15,21 +15,22 @@ impl Drop for Robot {
 
 impl Robot {
     pub fn start(broker: &str, kitchen: &str, id: &str) -> Self {
-        // This file is part of the tests of several packages.
+        // Several packages include this file, so look for the script in the parent directories, too.
         let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
         let script = folders.find_map(|dir| Some(dir.join("tests/python/robot.py")).filter(|file| file.exists()));
-        let script = script.expect("the robot is part of the repository");
+        let script = script.expect("robot.py is in the repository");
         let mut command = Command::new(interpreter());
         command.arg(script).args([broker, kitchen, id]).stdin(Stdio::null());
-        Self(command.spawn().expect("python runs"))
+        Self(command.spawn().expect("Python can be started"))
     }
 }
 
-/// The Python that has paho-mqtt: Debian's, where `make test` installs it, or the first in PATH, which may be another one.
+/// Returns a Python interpreter that has paho-mqtt. `make test` installs the package for Debian's Python, which may not be the first one in
+/// PATH.
 fn interpreter() -> &'static str {
     let has_paho = |python: &&str| {
         let tried = Command::new(python).args(["-c", "import paho.mqtt.client"]).stderr(Stdio::null()).status();
         tried.is_ok_and(|status| status.success())
     };
-    ["/usr/bin/python3", "python3"].into_iter().find(has_paho).expect("make test installs python3-paho-mqtt")
+    ["/usr/bin/python3", "python3"].into_iter().find(has_paho).expect("python3-paho-mqtt is installed by `make test`")
 }

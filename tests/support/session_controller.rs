@@ -1,4 +1,5 @@
-//! A controller driven by hand: it says what a test tells it, and remembers the latest of what devices say.
+//! A controller for tests. It responds to heartbeats with leases. Apart from that, it sends only the messages that a test asks for. It stores
+//! the latest messages from each device.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -10,30 +11,30 @@ use brigade_protocol::*;
 
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Two controllers must not share a client id: they would throw each other out.
+/// Number for the next client ID. The IDs must be unique, because two clients with the same ID disconnect each other.
 static NEXT: AtomicU32 = AtomicU32::new(0);
 
-/// A controller's connection and what it has heard.
+/// A connected controller, and the messages that it has received.
 pub struct Controller {
     client: Client,
     kitchen: Id,
-    /// The tenure under which it speaks.
+    /// Epoch for outgoing messages.
     pub epoch: Epoch,
     next: u64,
-    /// What each device may start; answered to each of its heartbeats.
+    /// Instructions that each device may start. Every lease for the device contains them.
     pub open: BTreeMap<String, Vec<InstructionId>>,
     /// The latest state of each device.
     pub states: BTreeMap<String, State>,
     /// The latest facts of each device.
     pub facts: BTreeMap<String, Facts>,
-    /// The latest word on each device's connection.
+    /// The latest connection status of each device.
     pub conns: BTreeMap<String, Conn>,
-    /// False: heartbeats are not answered.
+    /// Whether the controller responds to heartbeats.
     pub answers: bool,
 }
 
 impl Controller {
-    /// Connects and subscribes as a controller does.
+    /// Connects to a broker, and subscribes to the same topics as a real controller.
     pub async fn connect(broker: &str, kitchen: &Id) -> Self {
         let mut options = Options::new(broker, format!("controller-{}", NEXT.fetch_add(1, Ordering::Relaxed)));
         options.subscriptions = controller_filters(kitchen).into_iter().map(|f| (f, Qos::AtLeastOnce)).collect();
@@ -48,25 +49,25 @@ impl Controller {
 
     async fn event(&mut self) -> Event {
         let event = tokio::time::timeout(PATIENCE, self.client.events.next()).await;
-        event.expect("something comes in time").expect("the connection stands")
+        event.expect("an event arrives within the time limit").expect("the connection is open")
     }
 
-    /// Listens (and answers heartbeats) until this is so.
-    pub async fn until<T>(&mut self, what: &str, so: impl Fn(&Self) -> Option<T>) -> T {
+    /// Processes messages until `find` returns a value. `what` completes the message "timed out waiting for …".
+    pub async fn until<T>(&mut self, what: &str, find: impl Fn(&Self) -> Option<T>) -> T {
         let deadline = clock::boottime_ms() + 15_000;
         loop {
-            if let Some(found) = so(self) {
+            if let Some(found) = find(self) {
                 return found;
             }
-            assert!(clock::boottime_ms() < deadline, "never came: {what}; states {:#?}", self.states);
+            assert!(clock::boottime_ms() < deadline, "timed out waiting for {what}; device states: {:#?}", self.states);
             if let Event::Message(message) = self.event().await {
                 let (_, topic) = Topic::parse(message.topic()).unwrap();
-                self.hear(&topic, message.payload(), message.is_retained());
+                self.receive(&topic, message.payload(), message.is_retained());
             }
         }
     }
 
-    fn hear(&mut self, topic: &Topic, payload: &[u8], is_retained: bool) {
+    fn receive(&mut self, topic: &Topic, payload: &[u8], is_retained: bool) {
         let Topic::Device(device, leaf) = topic else { return };
         let name = device.to_string();
         match Message::decode(*leaf, payload).unwrap() {
@@ -84,14 +85,13 @@ impl Controller {
         self.say(&Topic::Device(device.clone(), Leaf::Lease), &lease.into());
     }
 
-    /// Publishes anything.
     pub fn say(&self, topic: &Topic, message: &Message) {
         let leaf = message.leaf();
         let publication = Publication::new(topic.name(&self.kitchen), message.encode(), leaf.qos().into());
         self.client.publisher.publish(publication.retained(leaf.retain())).unwrap();
     }
 
-    /// Instructs a device, under the boot of its latest state. The instruction's id.
+    /// Sends an instruction to a device, with the boot ID from the device's latest state. Returns the instruction's ID.
     pub fn instruct(&mut self, device: &str, op: Op) -> InstructionId {
         self.next += 1;
         let id = InstructionId { index: self.next, n: 0 };
@@ -101,16 +101,16 @@ impl Controller {
         id
     }
 
-    /// Instructs a task and opens it in the lease.
+    /// Sends a task, and lists it in all further leases for the device, so that the device may start it.
     pub fn start(&mut self, device: &str, task: TaskStart) -> InstructionId {
         let id = self.instruct(device, Op::TaskStart(task));
         self.open.entry(device.to_owned()).or_default().push(id);
         id
     }
 
-    /// Waits until a task is in this state.
+    /// Waits until a task is in the given state.
     pub async fn until_task(&mut self, device: &str, task: &str, state: TaskState) {
-        let what = format!("{task} {state:?} on {device}");
+        let what = format!("{task} on {device} to be {state:?}");
         self.until(&what, |c| {
             let line = c.states.get(device)?.tasks.iter().find(|line| line.attempt.id.as_str() == task)?;
             (line.st == state).then_some(())
@@ -118,9 +118,9 @@ impl Controller {
         .await;
     }
 
-    /// Waits until a device under this controller's eyes has said who and how it is, live.
+    /// Waits until a device is online, and the controller has received its facts and state.
     pub async fn until_known(&mut self, device: &str) {
-        self.until(&format!("{device} known"), |c| {
+        self.until(&format!("{device} to connect"), |c| {
             let is_online = c.conns.get(device)?.st == ConnState::Online;
             (is_online && c.facts.contains_key(device) && c.states.contains_key(device)).then_some(())
         })
@@ -128,7 +128,7 @@ impl Controller {
     }
 }
 
-/// A task for this pizza, with `ms` and the oven `oven1`, slot 0.
+/// Returns a task for pizza 1.0.0 that takes `ms` milliseconds. It uses slot 0 of `oven1`.
 pub fn task(name: &str, act: Action, ms: u64) -> TaskStart {
     let params = Params {
         ms: Some(ms),

@@ -1,4 +1,4 @@
-# The dashboard of cluster/monitoring.
+# Loads the dashboard from cluster/monitoring.
 apiVersion: 1
 providers:
   - { name: brigade, type: file, disableDeletion: true, options: { path: /var/lib/brigade-dashboards } }

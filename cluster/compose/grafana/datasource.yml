@@ -1,4 +1,4 @@
-# The Prometheus beside it.
+# Connects Grafana to the service `prometheus`.
 apiVersion: 1
 datasources:
   - { name: Prometheus, type: prometheus, uid: prometheus, access: proxy, url: "http://prometheus:9090", isDefault: true }

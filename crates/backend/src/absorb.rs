@@ -1,7 +1,7 @@
-//! What a kitchen's request changes, in one transaction that raises the kitchen's beat first.
+//! Stores a kitchen's request in one transaction, which first increments the kitchen's exchange counter (`beat`).
 //!
-//! Outcomes are taken in order and without gap; what came before is absorbed. An outcome counts only under the kitchen and assignment
-//! that the order's row names; any other is logged and answered as revoked.
+//! Outcomes are processed in order and without gaps; those already processed are skipped. An outcome takes effect only if the order is
+//! assigned to this kitchen under the given assignment number. Otherwise, the outcome is logged, and the answer revokes the order.
 
 use std::collections::BTreeSet;
 
@@ -11,30 +11,30 @@ use brigade_protocol::exchange::{ExchangeRequest, Held, News, Outcome, Progress}
 use super::order::{Input, Verdict, Why};
 use super::store::{self, Change, Connection, Error, KitchenRow};
 
-/// How often an outcome is tried while a client changes the same order.
-const TRIES: usize = 16;
+/// Maximum number of attempts to apply an outcome while other writers are changing the same order.
+const TRIES_MAX: usize = 16;
 
-/// What came of a request.
+/// Result of storing a request.
 #[derive(Debug)]
 pub struct Absorbed {
-    /// The kitchen's row as it then is.
+    /// The kitchen's row after the request.
     pub row: KitchenRow,
     /// Orders that changed.
     pub changed: BTreeSet<Id>,
-    /// Orders, under assignments, that the kitchen spoke of.
-    pub spoken: BTreeSet<Held>,
-    /// True if an order was given back, or may now find a kitchen.
-    pub for_keeper: bool,
+    /// Orders that the outcomes mention, with their assignment numbers.
+    pub mentioned: BTreeSet<Held>,
+    /// True if the keeper should run now, because an order was returned or a kitchen may now be able to take a waiting order.
+    pub wakes_keeper: bool,
 }
 
 impl Absorbed {
-    /// Nothing came of it.
-    pub fn nothing(row: KitchenRow) -> Self {
-        Self { row, changed: BTreeSet::new(), spoken: BTreeSet::new(), for_keeper: false }
+    /// Creates a result without changes.
+    pub fn unchanged(row: KitchenRow) -> Self {
+        Self { row, changed: BTreeSet::new(), mentioned: BTreeSet::new(), wakes_keeper: false }
     }
 }
 
-/// Absorbs. None: there is no such kitchen.
+/// Stores the request. Returns None if the kitchen is not registered.
 pub async fn absorb(
     connection: &mut Connection,
     kitchen: &Id,
@@ -42,9 +42,9 @@ pub async fn absorb(
     lease_ms: u64,
     wall: u64,
 ) -> Result<Option<Absorbed>, Error> {
-    let Some(row) = store::raise_beat(connection, kitchen, lease_ms, wall).await? else { return Ok(None) };
+    let Some(row) = store::increment_beat(connection, kitchen, lease_ms, wall).await? else { return Ok(None) };
     let before = row.clone();
-    let mut absorbed = Absorbed::nothing(row);
+    let mut absorbed = Absorbed::unchanged(row);
     begin_series(&mut absorbed.row, request);
     absorb_outcomes(connection, &mut absorbed, &request.outcomes, wall).await?;
     absorb_report(&mut absorbed, request);
@@ -52,24 +52,24 @@ pub async fn absorb(
     let lines = request.logs.iter().filter(|line| line.index > upto);
     store::add_logs(connection, kitchen, lines, wall).await?;
     absorbed.row.logs_cursor = request.logs.iter().map(|line| line.index).max().unwrap_or(0).max(upto);
-    if is_other(&absorbed.row, &before) {
+    if differs(&absorbed.row, &before) {
         store::save_kitchen(connection, &absorbed.row).await?;
     }
     Ok(Some(absorbed))
 }
 
-fn is_other(one: &KitchenRow, other: &KitchenRow) -> bool {
+fn differs(one: &KitchenRow, other: &KitchenRow) -> bool {
     let key = |row: &KitchenRow| (row.stamp, row.cursor, row.logs_cursor, row.series.clone());
     key(one) != key(other)
 }
 
-/// Another series: the kitchen's state was made anew or restored, and numbers begin where it says.
+/// Starts a new series of outcomes, numbered from `first`, if the kitchen's state was recreated or restored from a backup.
 fn begin_series(row: &mut KitchenRow, request: &ExchangeRequest) {
     if row.series == request.series.as_str() {
         return;
     }
     let kitchen = &row.registration.id;
-    tracing::warn!(%kitchen, series = %request.series, "Kitchen {kitchen} counts its outcomes anew, from {}", request.first);
+    tracing::warn!(%kitchen, series = %request.series, "Kitchen {kitchen} started a new series of outcomes at number {}", request.first);
     row.series = request.series.to_string();
     (row.cursor, row.logs_cursor) = (request.first.saturating_sub(1), 0);
 }
@@ -82,7 +82,7 @@ async fn absorb_outcomes(
 ) -> Result<(), Error> {
     for outcome in outcomes {
         if let News::Order { order, assignment, .. } = &outcome.news {
-            absorbed.spoken.insert(Held { order: order.clone(), assignment: *assignment });
+            absorbed.mentioned.insert(Held { order: order.clone(), assignment: *assignment });
         }
         if outcome.number <= absorbed.row.cursor {
             metrics::counter!("brigade_backend_outcomes_total", "result" => "replayed").increment(1);
@@ -90,42 +90,47 @@ async fn absorb_outcomes(
         }
         if outcome.number != absorbed.row.cursor + 1 {
             let (kitchen, cursor) = (&absorbed.row.registration.id, absorbed.row.cursor);
-            tracing::error!(%kitchen, "Kitchen {kitchen} sends outcome {} after {cursor}: asked again", outcome.number);
+            tracing::error!(%kitchen, "Kitchen {kitchen} sent outcome {} after {cursor}: requested the missing outcomes", outcome.number);
             metrics::counter!("brigade_backend_outcomes_total", "result" => "gap").increment(1);
             return Ok(());
         }
-        take(connection, absorbed, &outcome.news, wall).await?;
+        record_news(connection, absorbed, &outcome.news, wall).await?;
         absorbed.row.cursor = outcome.number;
     }
     Ok(())
 }
 
-async fn take(connection: &mut Connection, absorbed: &mut Absorbed, news: &News, wall: u64) -> Result<(), Error> {
+async fn record_news(
+    connection: &mut Connection,
+    absorbed: &mut Absorbed,
+    news: &News,
+    wall: u64,
+) -> Result<(), Error> {
     let kitchen = absorbed.row.registration.id.clone();
     match news {
         News::Order { order, assignment, status, reason } => {
             let heard = (order, *assignment, *status, reason.as_deref());
-            hear(connection, absorbed, &kitchen, heard, wall).await
+            record_progress(connection, absorbed, &kitchen, heard, wall).await
         }
         News::Kitchen { status } => {
             tracing::info!(%kitchen, %status, "Kitchen {kitchen} is {status}");
-            // The report may come later, and no order should go there until then.
+            // The full report may arrive later. Update the status now, so that routing does not rely on the old one.
             if let Some(report) = &mut absorbed.row.report {
                 report.state = status.split('(').next().unwrap_or_default().to_owned();
                 report.status.clone_from(status);
                 absorbed.row.stamp += 1;
             }
-            absorbed.for_keeper = true;
+            absorbed.wakes_keeper = true;
             Ok(())
         }
         News::Escalation { device, failures, within_ms } => {
-            tracing::warn!(%kitchen, %device, "{device} in kitchen {kitchen} failed {failures} times within {within_ms} ms");
+            tracing::warn!(%kitchen, %device, "Device {device} in kitchen {kitchen} failed {failures} times within {within_ms} ms");
             store::add_escalation(connection, &kitchen, (device, *failures, *within_ms), wall).await
         }
     }
 }
 
-async fn hear(
+async fn record_progress(
     connection: &mut Connection,
     absorbed: &mut Absorbed,
     kitchen: &Id,
@@ -133,45 +138,45 @@ async fn hear(
     wall: u64,
 ) -> Result<(), Error> {
     let input = Input::News(kitchen.clone(), assignment, status);
-    for _ in 0..TRIES {
+    for _ in 0..TRIES_MAX {
         let Some(row) = store::order_in(connection, order).await? else {
-            refused(kitchen, order, status, "there is no such order");
+            reject(kitchen, order, status, "the order does not exist");
             return Ok(());
         };
         let standing = match row.standing.decide(&input) {
             Verdict::Change(standing) => standing,
             Verdict::Unchanged(why) => {
-                unchanged(kitchen, order, status, why);
+                record_unchanged(kitchen, order, status, why);
                 return Ok(());
             }
         };
         let returned = status == Progress::Returned;
-        let what = format!("{kitchen} says {}", status.as_str());
+        let what = format!("{kitchen} reported {}", status.as_str());
         let what = reason.map_or(what.clone(), |reason| format!("{what}: {reason}"));
         let (reason, returned_by) = (reason.map(str::to_owned), returned.then(|| kitchen.clone()));
         let change = Change { standing, what, reason, returned_by, why: None };
         if store::change_order(connection, &row, &change, wall).await? {
             metrics::counter!("brigade_backend_outcomes_total", "result" => "taken").increment(1);
             absorbed.changed.insert(order.clone());
-            absorbed.for_keeper |= returned;
+            absorbed.wakes_keeper |= returned;
             return Ok(());
         }
     }
     Err(Error::Contention)
 }
 
-fn unchanged(kitchen: &Id, order: &Id, status: Progress, why: Why) {
+fn record_unchanged(kitchen: &Id, order: &Id, status: Progress, why: Why) {
     match why {
-        Why::NotTheirs | Why::Ended => refused(kitchen, order, status, why.as_str()),
-        Why::AlreadySo | Why::Behind | Why::NotWaiting | Why::Begun | Why::NotBegun => {
+        Why::NotAssigned | Why::Closed => reject(kitchen, order, status, why.as_str()),
+        Why::SameState | Why::Outdated | Why::NotWaiting | Why::Started | Why::NotStarted => {
             metrics::counter!("brigade_backend_outcomes_total", "result" => "known").increment(1);
         }
     }
 }
 
-fn refused(kitchen: &Id, order: &Id, status: Progress, why: &str) {
+fn reject(kitchen: &Id, order: &Id, status: Progress, why: &str) {
     let status = status.as_str();
-    tracing::warn!(%kitchen, order.id = %order, "Kitchen {kitchen} says {status} of order {order}: absorbed, {why}");
+    tracing::warn!(%kitchen, order.id = %order, "Ignored status {status} for order {order} from kitchen {kitchen}: {why}");
     metrics::counter!("brigade_backend_outcomes_total", "result" => "refused").increment(1);
 }
 
@@ -180,7 +185,7 @@ fn absorb_report(absorbed: &mut Absorbed, request: &ExchangeRequest) {
     if let Some(report) = &request.report
         && row.report.as_ref() != Some(report)
     {
-        absorbed.for_keeper |= row.report.as_ref().is_none_or(|r| r.state != report.state || r.quotes.is_empty());
+        absorbed.wakes_keeper |= row.report.as_ref().is_none_or(|r| r.state != report.state || r.quotes.is_empty());
         if !report.quotes.is_empty() {
             row.menu = report.quotes.keys().cloned().collect();
         }

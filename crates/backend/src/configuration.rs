@@ -1,4 +1,4 @@
-//! What kitchens follow: recipes and settings, for all kitchens and for one. The kitchen checks them; here they are kept and versioned.
+//! Recipes and settings, for all kitchens or for a single one. The backend stores and versions them; kitchens validate them.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use brigade_protocol::exchange::Configuration;
 
 use super::store::StoredConfiguration;
 
-/// One document, replaced whole. Recipes and settings have the form of the kitchen's own API.
+/// Recipes and settings. The format is the same as in the kitchen's own API. A new document replaces the old one completely.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Document {
@@ -22,7 +22,7 @@ pub struct Document {
     pub settings: BTreeMap<String, Value>,
 }
 
-/// What one kitchen follows: the document for all, with what is said for this kitchen alone put over it.
+/// Returns the configuration for one kitchen: the document for all kitchens, overridden by the kitchen's own document.
 pub fn effective(all: StoredConfiguration, own: StoredConfiguration) -> Configuration {
     let version = all.version.max(own.version);
     let (mut recipes, mut settings) = (all.document.recipes, all.document.settings);
@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_said_for_one_kitchen_goes_before_what_is_said_for_all() {
+    fn setting_for_one_kitchen_overrides_global_setting() {
         let document = |value: u64| Document {
             recipes: BTreeMap::new(),
             settings: [("lease_ms".to_owned(), Value::from(value))].into(),

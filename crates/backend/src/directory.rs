@@ -1,7 +1,7 @@
-//! The kitchens as one instance knows them, in memory, so that routing asks no database.
+//! An in-memory directory of the kitchens, so that routing needs no database access.
 //!
-//! It is advice: refreshed every second and by every exchange that this instance answers. What must not be wrong is held by the
-//! database; a directory that is a second old costs a better choice, not an order.
+//! The directory is only a hint. It is refreshed every second, and by every exchange that this instance handles. Everything that must be
+//! correct is checked in the database. Stale data here may lead to a worse choice of kitchen, but never to a lost order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -15,18 +15,17 @@ use super::routing::{Candidate, KitchenState};
 use super::store::{Beat, KitchenRow};
 use super::watch::Watch;
 
-/// What was given to a kitchen counts half after so long, in milliseconds.
+/// Half-life of the count of recently assigned pizzas, in milliseconds.
 const HALF_LIFE_MS: Millis = 60_000;
 
 static NO_REPORT: LazyLock<Report> = LazyLock::new(Report::default);
 
-/// The kitchens.
 #[derive(Clone, Debug, Default)]
 pub struct Directory {
     kitchens: BTreeMap<Id, Entry>,
-    /// The beats, those of retired kitchens included.
+    /// Exchange counters of all kitchens, including retired ones.
     watch: Watch,
-    /// The newest version of each configuration; `""` is for all.
+    /// Newest version of each configuration, keyed by kitchen ID; `""` is the configuration for all kitchens.
     versions: BTreeMap<String, u64>,
     halved_ms: Millis,
 }
@@ -34,29 +33,29 @@ pub struct Directory {
 #[derive(Clone, Debug)]
 struct Entry {
     row: KitchenRow,
-    /// Pizzas that were given to it and not confirmed.
+    /// Number of assigned pizzas that the kitchen has not confirmed yet.
     unconfirmed: u64,
-    /// Pizzas given to it lately.
+    /// Number of pizzas recently assigned to the kitchen, halved every `HALF_LIFE_MS`.
     recent: u64,
 }
 
-/// What a moment is: this instance's monotonic clock, and the wall clock beside it.
+/// The current time, according to this instance's two clocks.
 #[derive(Clone, Copy, Debug)]
 pub struct Now {
-    /// Milliseconds of a clock that nobody sets.
+    /// Monotonic clock, in milliseconds.
     pub ms: Millis,
-    /// Milliseconds since 1970: for people, and for the promise.
+    /// Wall clock, in milliseconds since 1970. Used for display and to calculate promised times.
     pub wall: u64,
 }
 
 impl Directory {
-    /// Which rows have to be read anew, given the beats; forgets kitchens that are gone.
-    pub fn look(&mut self, beats: &[Beat], now: Now) -> Vec<Id> {
+    /// Records the exchange counters, removes kitchens that no longer exist, and returns the kitchens whose rows must be read again.
+    pub fn record_beats(&mut self, beats: &[Beat], now: Now) -> Vec<Id> {
         let all: BTreeSet<&Id> = beats.iter().map(|b| &b.id).collect();
         self.watch.keep_only(|id| all.contains(id));
         let mut stale = Vec::new();
         for beat in beats {
-            self.watch.look(&beat.id, beat.beat, beat.lease_ms, now.ms);
+            self.watch.record_beat(&beat.id, beat.beat, beat.lease_ms, now.ms);
             if beat.is_retired {
                 self.kitchens.remove(&beat.id);
                 continue;
@@ -80,10 +79,10 @@ impl Directory {
         }
     }
 
-    /// A row was read, or an exchange has written it. True if the kitchen now stands otherwise.
+    /// Stores a kitchen's row after it has been read or written. Returns true if the kitchen's state or the size of its menu has changed.
     pub fn put(&mut self, row: KitchenRow, now: Now) -> bool {
         let id = row.registration.id.clone();
-        self.watch.look(&id, row.beat, row.lease_ms, now.ms);
+        self.watch.record_beat(&id, row.beat, row.lease_ms, now.ms);
         let Some(entry) = self.kitchens.get_mut(&id) else {
             self.kitchens.insert(id, Entry { row, unconfirmed: 0, recent: 0 });
             return true;
@@ -97,7 +96,7 @@ impl Directory {
         changed
     }
 
-    /// What is given and not confirmed, as the database has it.
+    /// Replaces the counts of unconfirmed pizzas with those from the database.
     pub fn set_unconfirmed(&mut self, counts: Vec<(Id, u64)>) {
         let counts: BTreeMap<Id, u64> = counts.into_iter().collect();
         for (id, entry) in &mut self.kitchens {
@@ -105,7 +104,7 @@ impl Directory {
         }
     }
 
-    /// An order of so many pizzas goes to a kitchen.
+    /// Adds a newly assigned order's pizzas to the kitchen's counts.
     pub fn assigned(&mut self, kitchen: &Id, pizzas: u64) {
         if let Some(entry) = self.kitchens.get_mut(kitchen) {
             entry.unconfirmed += pizzas;
@@ -113,29 +112,28 @@ impl Directory {
         }
     }
 
-    /// The newest versions of the configurations. True if one is new.
+    /// Stores the newest version of each configuration. Returns true if any version has changed.
     pub fn set_versions(&mut self, versions: Vec<(String, u64)>) -> bool {
         let before = std::mem::replace(&mut self.versions, versions.into_iter().collect());
         before != self.versions
     }
 
-    /// The version that a kitchen should follow.
+    /// Returns the configuration version that a kitchen should use.
     pub fn version_for(&self, kitchen: &Id) -> u64 {
         let of = |name: &str| self.versions.get(name).copied().unwrap_or(0);
         of("").max(of(kitchen.as_str()))
     }
 
-    /// The rows, by id.
+    /// Returns the kitchens' rows, ordered by ID.
     pub fn rows(&self) -> impl Iterator<Item = &KitchenRow> {
         self.kitchens.values().map(|entry| &entry.row)
     }
 
-    /// The beats.
     pub fn watch(&self) -> &Watch {
         &self.watch
     }
 
-    /// True if any kitchen has ever offered the recipe.
+    /// Returns true if any kitchen offers the recipe, or had it on its last menu.
     pub fn knows(&self, recipe: &Id) -> bool {
         let of = |entry: &Entry| {
             entry.row.menu.contains(recipe) || entry.row.report.as_ref().is_some_and(|r| r.quotes.contains_key(recipe))
@@ -143,7 +141,7 @@ impl Directory {
         self.kitchens.values().any(of)
     }
 
-    /// How a kitchen stands towards new orders.
+    /// Returns a kitchen's state: the reported one, or `Unreachable` if the kitchen has not made contact recently.
     pub fn state_of(&self, row: &KitchenRow, options: &Options, now: Now) -> KitchenState {
         let Some(report) = &row.report else { return KitchenState::Unknown };
         if self.is_reachable(row, options, now) {
@@ -153,8 +151,8 @@ impl Directory {
         }
     }
 
-    /// Whether a kitchen was heard lately. An instance that has just started has heard nobody: until it has, the row's wall time is believed,
-    /// as nothing but the choice of a kitchen hangs on it.
+    /// Returns true if a kitchen has made contact recently. A newly started instance has not seen any contact yet, so it uses the wall-clock
+    /// time in the row instead. A wrong wall clock can only lead to a worse choice of kitchen.
     fn is_reachable(&self, row: &KitchenRow, options: &Options, now: Now) -> bool {
         let id = &row.registration.id;
         let silent_ms = self.watch.silent_ms(id, now.ms).unwrap_or(u64::MAX);
@@ -162,7 +160,7 @@ impl Directory {
         known && silent_ms < options.unreachable_ms
     }
 
-    /// Everybody, as routing wants to see them.
+    /// Returns all kitchens as candidates for routing.
     pub fn candidates(&self, place: Option<&Place>, options: &Options, now: Now) -> Vec<Candidate<'_>> {
         let one = |(id, entry)| self.candidate(id, entry, place, options, now);
         self.kitchens.iter().map(one).collect()

@@ -1,4 +1,5 @@
-//! The exchange with a kitchen: absorb what it says, wait until there is something to tell, tell it. Pull and poll mode share all of this.
+//! Performs the exchange with a kitchen: stores the kitchen's request, waits for instructions, and returns the answer. Pull and poll mode
+//! share this code.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,44 +17,44 @@ use super::absorb::{Absorbed, absorb};
 use super::configuration::effective;
 use super::store::{Error, OrderRow};
 
-/// The most orders that a kitchen may hold: far more than any cooks.
+/// Maximum number of orders that a kitchen may hold; far more than any kitchen can handle.
 const HELD_MAX: usize = 10_000;
-/// The longest text of a log line or reason, in bytes.
+/// Maximum length of each text field in a log line, in bytes.
 const TEXT_MAX: usize = 4_096;
-/// What was told already is told again only after so long, in milliseconds: a kitchen needs time to act on it.
-const AGAIN_MS: Millis = 1_000;
+/// Minimum time before the same instructions are sent again, in milliseconds. A kitchen needs time to act on them.
+const RESEND_MS: Millis = 1_000;
 
-/// Why a request is not taken.
+/// Why an exchange failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ExchangeError {
-    /// The kitchen is not registered, or retired.
+    /// The kitchen is not registered, or has been retired.
     #[error("no kitchen {0} is registered")]
     Unknown(Id),
-    /// The request contradicts the contract.
+    /// The request violates the protocol.
     #[error("{0}")]
     Invalid(String),
-    /// The database did not do as asked.
+    /// A database operation failed.
     #[error(transparent)]
     Store(#[from] Error),
 }
 
-/// Whether an exchange may wait for something to tell.
+/// Whether an exchange may wait until there are instructions for the kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Waiting {
-    /// Answers at once.
+    /// Answer immediately.
     No,
-    /// Waits up to so many milliseconds, and at most as long as the options allow.
+    /// Wait up to this many milliseconds, but never longer than `Options::wait_ms_max`.
     UpTo(Millis),
 }
 
-/// What a kitchen was told last, and when.
+/// The last instructions sent to a kitchen, and when they were sent.
 #[derive(Clone, Debug)]
-pub(super) struct Told {
+pub(super) struct SentInstructions {
     content: Content,
     at_ms: Millis,
 }
 
-/// What an answer asks the kitchen to do.
+/// The instructions in an answer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Content {
     assigned: BTreeSet<Held>,
@@ -63,7 +64,7 @@ struct Content {
 }
 
 impl Backend {
-    /// The whole exchange.
+    /// Performs one exchange: stores the request and returns the answer.
     pub async fn exchange(
         &self,
         kitchen: &Id,
@@ -71,38 +72,39 @@ impl Backend {
         waiting: Waiting,
     ) -> Result<ExchangeAnswer, ExchangeError> {
         check(request).map_err(ExchangeError::Invalid)?;
-        let mut ear = self.bells().of_kitchen(kitchen);
+        let mut signal = self.signals().subscribe_to_kitchen(kitchen);
         let absorbed = self.absorb(kitchen, request).await?;
-        // What it brought is acknowledged at once.
-        let brought = !request.outcomes.is_empty() || !request.logs.is_empty();
+        // If there are outcomes or log lines to acknowledge, answer immediately.
+        let has_reports = !request.outcomes.is_empty() || !request.logs.is_empty();
         let wait_ms = match waiting {
-            Waiting::UpTo(wait_ms) if !brought => wait_ms.min(self.options().wait_ms_max()),
+            Waiting::UpTo(wait_ms) if !has_reports => wait_ms.min(self.options().wait_ms_max()),
             Waiting::UpTo(_) | Waiting::No => 0,
         };
         let until = Instant::now() + Duration::from_millis(wait_ms);
         loop {
-            ear.mark_unchanged();
-            let answer = self.tell(kitchen, request, &absorbed).await?;
+            signal.mark_unchanged();
+            let answer = self.build_answer(kitchen, request, &absorbed).await?;
             let content = Content::of(&answer);
-            let rest_ms = self.again_in_ms(kitchen, &content);
-            if Instant::now() >= until || self.0.stop.is_cancelled() || (content != Content::default() && rest_ms == 0)
+            let delay_ms = self.resend_delay_ms(kitchen, &content);
+            if Instant::now() >= until || self.0.stop.is_cancelled() || (content != Content::default() && delay_ms == 0)
             {
                 self.remember(kitchen, content);
                 return Ok(answer);
             }
-            let again = Instant::now() + Duration::from_millis(rest_ms);
-            let until = if rest_ms > 0 { until.min(again) } else { until };
-            // Woken, timed out or stopped: in every case the database is read again.
-            let _ = self.0.stop.run_until_cancelled(timeout_at(until, ear.changed())).await;
+            let again = Instant::now() + Duration::from_millis(delay_ms);
+            let until = if delay_ms > 0 { until.min(again) } else { until };
+            // It does not matter why the wait ended: the loop reads the database again.
+            let _ = self.0.stop.run_until_cancelled(timeout_at(until, signal.changed())).await;
         }
     }
 
-    /// True if something would be told to a kitchen that asked so, and was not told a moment ago.
+    /// Returns true if there are instructions for the kitchen, unless the same ones were sent less than `RESEND_MS` ago. `request` is the
+    /// kitchen's last request.
     pub(super) async fn has_news(&self, kitchen: &Id, request: &ExchangeRequest) -> Result<bool, ExchangeError> {
-        let absorbed = self.store().kitchen(kitchen).await?.map(Absorbed::nothing);
+        let absorbed = self.store().kitchen(kitchen).await?.map(Absorbed::unchanged);
         let absorbed = absorbed.ok_or_else(|| ExchangeError::Unknown(kitchen.clone()))?;
-        let content = Content::of(&self.tell(kitchen, request, &absorbed).await?);
-        Ok(content != Content::default() && self.again_in_ms(kitchen, &content) == 0)
+        let content = Content::of(&self.build_answer(kitchen, request, &absorbed).await?);
+        Ok(content != Content::default() && self.resend_delay_ms(kitchen, &content) == 0)
     }
 
     async fn absorb(&self, kitchen: &Id, request: &ExchangeRequest) -> Result<Absorbed, ExchangeError> {
@@ -114,16 +116,16 @@ impl Backend {
             .await?;
         let absorbed = absorbed.ok_or_else(|| ExchangeError::Unknown(kitchen.clone()))?;
         let changed = self.directory().put(absorbed.row.clone(), self.now());
-        absorbed.changed.iter().for_each(|order| self.bells().ring_order(order.as_str()));
-        if absorbed.for_keeper || changed {
+        absorbed.changed.iter().for_each(|order| self.signals().signal_order(order.as_str()));
+        if absorbed.wakes_keeper || changed {
             self.0.keeper.notify_one();
         }
         metrics::counter!("brigade_backend_exchanges_total").increment(1);
         Ok(absorbed)
     }
 
-    /// What the kitchen is to be told now.
-    async fn tell(
+    /// Builds the answer from the current state of the database.
+    async fn build_answer(
         &self,
         kitchen: &Id,
         request: &ExchangeRequest,
@@ -132,7 +134,7 @@ impl Backend {
         let own = self.store().orders_of(kitchen).await?;
         let wall = self.now().wall;
         let held: BTreeSet<&Held> = request.held.iter().collect();
-        let new = own.iter().filter(|row| !held.contains(&under(row)));
+        let new = own.iter().filter(|row| !held.contains(&as_held(row)));
         let cancelled = own.iter().filter(|row| row.standing.cancel_requested);
         Ok(ExchangeAnswer {
             v: EXCHANGE_VERSION,
@@ -141,26 +143,26 @@ impl Backend {
             acknowledged: absorbed.row.cursor,
             logs_acknowledged: (!request.logs.is_empty()).then_some(absorbed.row.logs_cursor),
             assignments: new.map(|row| assignment(row, wall)).collect(),
-            revoked: self.revoked(kitchen, &own, &held, &absorbed.spoken).await?,
+            revoked: self.revoked(kitchen, &own, &held, &absorbed.mentioned).await?,
             cancellations: cancelled.map(cancellation).collect(),
             configuration: self.configuration_for(kitchen, request.configuration).await?,
         })
     }
 
-    /// What the kitchen holds or spoke of, and is not its own under that assignment.
+    /// Returns the assignments that the kitchen holds or has reported on, but that are no longer valid.
     async fn revoked(
         &self,
         kitchen: &Id,
         own: &[OrderRow],
         held: &BTreeSet<&Held>,
-        spoken: &BTreeSet<Held>,
+        mentioned: &BTreeSet<Held>,
     ) -> Result<Vec<Held>, Error> {
-        let own: BTreeSet<Held> = own.iter().map(under).collect();
+        let own: BTreeSet<Held> = own.iter().map(as_held).collect();
         let mut revoked: BTreeSet<Held> = held.iter().filter(|h| !own.contains(**h)).map(|h| (*h).clone()).collect();
-        for one in spoken.iter().filter(|one| !own.contains(*one)) {
-            // It may have ended there, which is as it should be.
+        for one in mentioned.iter().filter(|one| !own.contains(*one)) {
+            // `own` contains only open orders. If the order is closed and was assigned to this kitchen, there is nothing to revoke.
             let row = self.store().order(&one.order).await?;
-            let theirs = |row: OrderRow| row.standing.kitchen.as_ref() == Some(kitchen) && under(&row) == *one;
+            let theirs = |row: OrderRow| row.standing.kitchen.as_ref() == Some(kitchen) && as_held(&row) == *one;
             if !row.is_some_and(theirs) {
                 revoked.insert(one.clone());
             }
@@ -178,16 +180,17 @@ impl Backend {
         Ok((configuration.version > followed).then_some(configuration))
     }
 
-    /// In how many milliseconds this may be told: at once, unless the same was told just now.
-    fn again_in_ms(&self, kitchen: &Id, content: &Content) -> Millis {
-        let told = self.0.told.lock();
-        let same = told.get(kitchen).filter(|told| told.content == *content && *content != Content::default());
-        same.map_or(0, |told| (told.at_ms + AGAIN_MS).saturating_sub(self.now().ms))
+    /// Returns how long to wait before sending these instructions, in milliseconds. This is 0 unless the same instructions have just been
+    /// sent.
+    fn resend_delay_ms(&self, kitchen: &Id, content: &Content) -> Millis {
+        let sent = self.0.sent.lock();
+        let same = sent.get(kitchen).filter(|sent| sent.content == *content && *content != Content::default());
+        same.map_or(0, |sent| (sent.at_ms + RESEND_MS).saturating_sub(self.now().ms))
     }
 
     fn remember(&self, kitchen: &Id, content: Content) {
-        let told = Told { content, at_ms: self.now().ms };
-        self.0.told.lock().insert(kitchen.clone(), told);
+        let sent = SentInstructions { content, at_ms: self.now().ms };
+        self.0.sent.lock().insert(kitchen.clone(), sent);
     }
 }
 
@@ -203,7 +206,7 @@ impl Content {
     }
 }
 
-fn under(row: &OrderRow) -> Held {
+fn as_held(row: &OrderRow) -> Held {
     Held { order: row.id.clone(), assignment: row.standing.assignment }
 }
 
@@ -221,10 +224,10 @@ fn cancellation(row: &OrderRow) -> Cancellation {
     Cancellation { order: row.id.clone(), assignment: row.standing.assignment, reason: row.reason.clone() }
 }
 
-/// What contradicts the contract.
+/// Rejects a request that violates the protocol.
 fn check(request: &ExchangeRequest) -> Result<(), String> {
     if request.v != EXCHANGE_VERSION {
-        return Err(format!("v is {}: this backend speaks {EXCHANGE_VERSION}", request.v));
+        return Err(format!("v is {}: this backend supports version {EXCHANGE_VERSION}", request.v));
     }
     let counts = [
         ("outcomes", request.outcomes.len(), EXCHANGE_ITEMS_MAX),
@@ -235,13 +238,13 @@ fn check(request: &ExchangeRequest) -> Result<(), String> {
         return Err(format!("{name} has {count} entries: send at most {max}"));
     }
     if request.first == 0 || request.outcomes.first().is_some_and(|o| o.number != request.first) {
-        return Err("first is the number of the first outcome, from 1".to_owned());
+        return Err("first must be the number of the first outcome, counted from 1".to_owned());
     }
     let too_long = |line: &brigade_protocol::exchange::LogLine| {
         [&line.event, &line.text].into_iter().chain(&line.order).chain(&line.device).any(|text| text.len() > TEXT_MAX)
     };
     if request.logs.iter().any(too_long) {
-        return Err(format!("a log line is longer than {TEXT_MAX} bytes"));
+        return Err(format!("a log line has a field longer than {TEXT_MAX} bytes: shorten it"));
     }
     Ok(())
 }

@@ -1,86 +1,85 @@
-//! Why an order went to a kitchen, in numbers and words: what `choose_kitchen` returns with its choice, kept in the order's history.
+//! Explains why a kitchen was chosen for an order. `choose_kitchen` returns the explanation, which is stored in the order's history.
 
 use serde::{Deserialize, Serialize};
 
 use brigade_protocol::{Id, Millis};
 
-/// Why this kitchen.
+/// Why a kitchen was chosen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Explanation {
-    /// The chosen one.
+    /// The chosen kitchen.
     pub kitchen: Id,
-    /// How many kitchens could take it.
+    /// Number of kitchens that could have taken the order.
     pub able: u64,
-    /// Its numbers.
+    /// Estimates for the chosen kitchen.
     #[serde(flatten)]
     pub numbers: Numbers,
-    /// Up to five others, and why not.
+    /// Up to five other kitchens, and why each was not chosen.
     pub others: Vec<Other>,
 }
 
-/// What was compared, in milliseconds.
+/// The estimates used to compare kitchens, all in milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Numbers {
-    /// Later than promised by so much.
+    /// How much later than promised the order would arrive; 0 if it would be on time.
     pub late_ms: Millis,
-    /// What was compared: ready, travel, and a minute if the kitchen is degraded.
+    /// Cost: the time until the order is ready, plus the travel time, plus one minute if the kitchen is degraded.
     pub cost_ms: Millis,
-    /// Ready in the kitchen in so much, in 95 of 100 cases.
+    /// Time until the order is ready in the kitchen (95th percentile).
     pub ready_ms: Millis,
-    /// The way to the client.
+    /// Travel time to the client.
     pub travel_ms: Millis,
-    /// Work given to it lately.
+    /// Time that the kitchen needs for its recently assigned pizzas.
     pub share_ms: Millis,
 }
 
-/// A kitchen that did not get it.
+/// A kitchen that was not chosen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Other {
-    /// Which.
     pub kitchen: Id,
-    /// Why not.
+    /// Why it was not chosen.
     pub why_not: String,
 }
 
-/// Why a kitchen can't take an order at all.
+/// Why a kitchen can't take an order.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Exclusion {
-    /// No contact.
+    /// The kitchen has not made contact recently.
     #[error("unreachable")]
     Unreachable,
-    /// A stage has no executor.
+    /// One of the kitchen's stages has no working device.
     #[error("out of order")]
     OutOfOrder,
-    /// It takes no new orders.
+    /// The kitchen does not accept new orders.
     #[error("draining")]
     Draining,
-    /// Nothing is known of it.
+    /// The kitchen has not sent a report yet.
     #[error("has not reported yet")]
     NotReported,
-    /// It can't make one of the items at the moment.
+    /// The kitchen can't make one of the items at the moment.
     #[error("does not offer {0}")]
     NotOffered(Id),
-    /// It has just returned this order.
-    #[error("gave it back")]
-    GaveItBack,
+    /// The kitchen has just returned this order.
+    #[error("returned this order")]
+    Returned,
 }
 
 impl Other {
-    /// A kitchen that could not take it.
+    /// Creates the entry for an excluded kitchen.
     pub(super) fn excluded(kitchen: &Id, reason: Exclusion) -> Self {
         Self { kitchen: kitchen.clone(), why_not: reason.to_string() }
     }
 
-    /// A kitchen that could have taken it.
+    /// Creates the entry for a kitchen that could have taken the order, but was not the best choice.
     pub(super) fn scored(kitchen: &Id, own: Numbers, chosen: &Numbers) -> Self {
         let why_not = if own.late_ms > chosen.late_ms {
-            format!("later than promised by {} s", own.late_ms / 1_000)
+            format!("{} s later than promised", own.late_ms / 1_000)
         } else if own.cost_ms > chosen.cost_ms {
             format!("{} s later", (own.cost_ms - chosen.cost_ms) / 1_000)
         } else if own.share_ms > chosen.share_ms {
-            "as good, and was given more lately".to_owned()
+            "equally good, but has more recent work".to_owned()
         } else {
-            "as good".to_owned()
+            "equally good".to_owned()
         };
         Self { kitchen: kitchen.clone(), why_not }
     }

@@ -1,7 +1,8 @@
-//! What nobody asks for: watching leases, moving orders, finding kitchens for those that wait, the policy for what is out of reach, pruning.
+//! The backend's periodic work: moves orders from kitchens whose leases have expired, finds kitchens for waiting orders, applies the policy
+//! for started orders in unreachable kitchens, and deletes old data.
 //!
-//! Each instance runs one. All that it decides is safe when two do it at once: moves hold the kitchen's row under the beat that was watched,
-//! and every change is a compare-and-set.
+//! Each instance runs one keeper. Several can safely run at the same time: an order moves only if there has been no exchange with its kitchen
+//! since the lease expired, and every change is a compare-and-set.
 
 use std::time::Duration;
 
@@ -12,26 +13,26 @@ use brigade_net::tls::Dialer;
 use brigade_protocol::Id;
 
 use super::Backend;
-use super::bells::Tail;
 use super::options::StartedPolicy;
 use super::order::{Input, State, Verdict};
 use super::placing::Note;
 use super::poll::Poller;
+use super::signals::Tail;
 use super::store::{self, Error, OrderRow};
 
-/// Between two rounds, unless something wakes the keeper.
+/// Interval between rounds, unless the keeper is woken earlier.
 const ROUND: Duration = Duration::from_millis(1_000);
-/// Orders that look for a kitchen in one round.
+/// Maximum number of waiting orders handled in one round.
 const WAITING_MAX: u32 = 500;
-/// An order is offered again to the kitchen that gave it back after so long, in milliseconds.
-const FORGIVE_MS: u64 = 30_000;
-/// Between two prunings.
+/// Time before an order can be assigned again to the kitchen that returned it, in milliseconds.
+const REOFFER_MS: u64 = 30_000;
+/// Interval at which old data is deleted.
 const PRUNE: Duration = Duration::from_secs(60);
-/// Changes are kept for other instances for so long, in milliseconds.
+/// How long change notifications are kept for other instances, in milliseconds.
 const CHANGES_KEEP_MS: u64 = 300_000;
 
 impl Backend {
-    /// Does all of it until `stop`. Kitchens that are polled are reached by `dialer`.
+    /// Runs the periodic work until `stop` is cancelled. `dialer` connects to the kitchens in poll mode.
     pub async fn run(self, dialer: Dialer, stop: CancellationToken) {
         let (rounds, changes) = (self.clone().rounds(), self.clone().follow_changes());
         let poller = Poller::new(self, &dialer);
@@ -47,32 +48,32 @@ impl Backend {
         let mut prune_at = Instant::now();
         loop {
             if let Err(error) = self.round().await {
-                tracing::warn!(%error, "A round of the keeper failed, the next one tries again: {error}");
+                tracing::warn!(%error, "Failed to move or assign orders, will retry: {error}");
             }
             if Instant::now() >= prune_at {
                 prune_at = Instant::now() + PRUNE;
                 if let Err(error) = self.prune().await {
-                    tracing::warn!(%error, "Old lines were not forgotten: {error}");
+                    tracing::warn!(%error, "Failed to delete old log lines and changes: {error}");
                 }
             }
-            // Woken or not: the round is the same.
+            // A wake-up and a timeout both start the next round, so the result does not matter.
             drop(timeout(ROUND, self.0.keeper.notified()).await);
         }
     }
 
-    /// One round. Tests call it with a clock of their own.
+    /// Runs one round. Tests call this directly, with their own clock.
     pub async fn round(&self) -> Result<(), Error> {
         self.refresh().await?;
         self.move_orders().await?;
-        self.find_kitchens().await?;
-        self.follow_policy().await
+        self.assign_waiting_orders().await?;
+        self.apply_policy().await
     }
 
-    /// Brings the directory up to date.
+    /// Updates the directory from the database.
     pub(super) async fn refresh(&self) -> Result<(), Error> {
         let beats = self.store().beats().await?;
-        // After the read has ended: see `Watch::look`.
-        let stale = self.directory().look(&beats, self.now());
+        // Read the clock only after the query has finished: see `Watch::record_beat`.
+        let stale = self.directory().record_beats(&beats, self.now());
         for kitchen in stale {
             if let Some(row) = self.store().kitchen(&kitchen).await? {
                 self.directory().put(row, self.now());
@@ -83,12 +84,12 @@ impl Backend {
         let mut directory = self.directory();
         directory.set_unconfirmed(unconfirmed);
         if directory.set_versions(versions) {
-            self.bells().ring_all();
+            self.signals().signal_all();
         }
         Ok(())
     }
 
-    /// Gives to others what kitchens hold whose lease is proven over.
+    /// Reassigns the orders of kitchens whose leases have provably expired.
     async fn move_orders(&self) -> Result<(), Error> {
         for (kitchen, beat) in self.leases_over() {
             for row in self.store().orders_of(&kitchen).await? {
@@ -113,10 +114,10 @@ impl Backend {
     }
 
     async fn move_order(&self, row: &OrderRow, from: &Id, beat: u64) -> Result<(), Error> {
-        // Nobody else can take it: it stays where it is, in case that kitchen comes back.
+        // If no other kitchen can take the order, it stays where it is, in case its kitchen reconnects.
         let Ok(choice) = self.choose(&row.body, self.promise_ms(row), Some(from), false) else { return Ok(()) };
         let to = choice.kitchen.clone();
-        let what = format!("moved from {from}: its lease is over");
+        let what = format!("moved from {from}: its lease expired");
         let note = Note { what, reason: None, why: Some(choice.why) };
         let input = Input::Move { from: from.clone(), to: to.clone() };
         let moved = self.change(&row.id, Some((from.clone(), beat)), input, note).await?;
@@ -127,13 +128,13 @@ impl Backend {
         Ok(())
     }
 
-    /// Gives the orders that wait to kitchens, oldest first.
-    async fn find_kitchens(&self) -> Result<(), Error> {
+    /// Assigns waiting orders to kitchens, oldest first.
+    async fn assign_waiting_orders(&self) -> Result<(), Error> {
         for row in self.store().orders_in(State::Waiting, WAITING_MAX).await? {
-            let is_fresh = self.now().wall.saturating_sub(row.changed_wall) < FORGIVE_MS;
+            let is_fresh = self.now().wall.saturating_sub(row.changed_wall) < REOFFER_MS;
             let returned_by = row.returned_by.as_ref().filter(|_| is_fresh);
             let Ok(choice) = self.choose(&row.body, self.promise_ms(&row), returned_by, false) else { continue };
-            let what = format!("given to {}", choice.kitchen);
+            let what = format!("assigned to {}", choice.kitchen);
             let note = Note { what, reason: None, why: Some(choice.why) };
             self.change(&row.id, None, Input::Assign(choice.kitchen), note).await?;
         }
@@ -144,8 +145,8 @@ impl Backend {
         (row.placed_wall + row.body.promise_ms).saturating_sub(self.now().wall)
     }
 
-    /// What is begun in a kitchen out of reach waits for a person, or fails after a while.
-    async fn follow_policy(&self) -> Result<(), Error> {
+    /// Applies the policy for started orders in unreachable kitchens: they wait for a person's decision, or fail after `started_fail_ms`.
+    async fn apply_policy(&self) -> Result<(), Error> {
         match self.options().started_policy {
             StartedPolicy::Wait => return Ok(()),
             StartedPolicy::Fail => {}
@@ -155,7 +156,7 @@ impl Backend {
         for kitchen in silent {
             for row in self.store().orders_of(&kitchen).await? {
                 if matches!(row.standing.state, State::Starting | State::InProgress) {
-                    let reason = format!("kitchen {kitchen} is out of reach for {} min", after_ms / 60_000);
+                    let reason = format!("kitchen {kitchen} has been unreachable for {} min", after_ms / 60_000);
                     self.fail(&row.id, &reason).await?;
                 }
             }
@@ -164,7 +165,7 @@ impl Backend {
     }
 
     async fn prune(&self) -> Result<(), Error> {
-        self.bells().sweep();
+        self.signals().sweep();
         let wall = self.now().wall;
         let (logs, changes) = (self.options().logs_keep_hours * 3_600_000, CHANGES_KEEP_MS);
         self.store()
@@ -178,21 +179,21 @@ impl Backend {
             .map(drop)
     }
 
-    /// Rings here for what other instances changed.
+    /// Wakes this instance's waiting tasks when another instance changes an order or a kitchen.
     async fn follow_changes(self) {
         let every = Duration::from_millis(self.store().look_every_ms());
         let mut tail = None;
         loop {
-            if let Err(error) = self.ring_changes(&mut tail).await {
-                tracing::debug!(%error, "Changes of other instances were not read: {error}");
+            if let Err(error) = self.signal_changes(&mut tail).await {
+                tracing::debug!(%error, "Failed to read changes made by other instances: {error}");
             }
             sleep(every).await;
         }
     }
 
-    async fn ring_changes(&self, tail: &mut Option<Tail>) -> Result<(), Error> {
+    async fn signal_changes(&self, tail: &mut Option<Tail>) -> Result<(), Error> {
         let Some(tail) = tail else {
-            *tail = Some(Tail::behind(self.store().last_change().await?));
+            *tail = Some(Tail::after(self.store().last_change().await?));
             return Ok(());
         };
         for (seq, kitchen, order) in self.store().changes(tail.low).await? {
@@ -200,15 +201,15 @@ impl Backend {
                 continue;
             }
             match kitchen.as_str() {
-                // A configuration, or an order that waits: the next round reads them.
+                // A new configuration, or a waiting order. The keeper's next round handles both.
                 "*" | "" => self.0.keeper.notify_one(),
-                kitchen => self.bells().ring_kitchen(kitchen),
+                kitchen => self.signals().signal_kitchen(kitchen),
             }
             if !order.is_empty() {
-                self.bells().ring_order(&order);
+                self.signals().signal_order(&order);
             }
         }
-        tail.settle(self.now().ms);
+        tail.advance(self.now().ms);
         Ok(())
     }
 }

@@ -1,15 +1,18 @@
-//! The main backend: takes orders from clients, knows every kitchen, and gives each order to the one that suits it best.
+//! The main backend: accepts orders from clients, tracks every kitchen, and assigns each order to the most suitable one.
 //!
-//! A stateless program over a database. Three pure parts decide: `order::Standing::decide` (what an input does to an order),
-//! `watch::Watch` (when a kitchen's lease is over) and `routing::choose_kitchen`; the simulation drives exactly these. Around them:
-//! `placing` takes and moves orders, `exchange` speaks with kitchens, `keeper` does what nobody asks for, `poll` calls kitchens that
-//! can't call, `api` is what clients and operators see, `store` is the database.
+//! All its state is in a database. Three pure modules make the decisions, and the simulation runs the same code: `order::Standing::decide`
+//! (how an input changes an order), `watch::Watch` (when a kitchen's lease has expired) and `routing::choose_kitchen`. The other modules:
 //!
-//! It knows the contract with kitchens (`protocol::exchange`) and never their insides.
+//! - `placing` accepts, changes and cancels orders.
+//! - `exchange` talks to kitchens, and `poll` calls those that can't call the backend.
+//! - `keeper` does the periodic work.
+//! - `api` serves clients and operators.
+//! - `store` accesses the database.
+//!
+//! The backend talks to kitchens only through `protocol::exchange` and knows nothing about their internals.
 
 mod absorb;
 pub mod api;
-mod bells;
 pub mod configuration;
 mod directory;
 mod exchange;
@@ -21,6 +24,7 @@ pub mod order;
 mod placing;
 mod poll;
 pub mod routing;
+mod signals;
 pub mod store;
 pub mod watch;
 
@@ -34,9 +38,9 @@ use tokio_util::sync::CancellationToken;
 use brigade_net::clock;
 use brigade_protocol::Id;
 
-use bells::Bells;
 use directory::{Directory, Now};
-use exchange::Told;
+use exchange::SentInstructions;
+use signals::ChangeSignals;
 use store::{Holder, Registration, Role, Store};
 
 pub use exchange::{ExchangeError, Waiting};
@@ -47,10 +51,10 @@ pub use store::Error;
 /// A monotonic clock in milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
-/// How many clients may follow orders by a stream at once.
+/// Maximum number of event streams that can be open at the same time.
 const STREAMS_MAX: usize = 10_000;
 
-/// One instance. Clones share it.
+/// One backend instance. Clones share its state.
 #[derive(Clone)]
 pub struct Backend(Arc<Inner>);
 
@@ -59,23 +63,23 @@ struct Inner {
     store: Store,
     clock: Clock,
     directory: Mutex<Directory>,
-    bells: Bells,
-    /// What each kitchen was told last, so that it is not told the same again and again.
-    told: Mutex<HashMap<Id, Told>>,
-    /// Wakes the keeper before its time.
+    signals: ChangeSignals,
+    /// The last instructions sent to each kitchen, so that the same ones are not sent again immediately.
+    sent: Mutex<HashMap<Id, SentInstructions>>,
+    /// Wakes the keeper before its next scheduled round.
     keeper: Notify,
     streams: Arc<Semaphore>,
-    /// Ends whatever waits.
+    /// Cancelling this token ends all waiting requests and tasks.
     stop: CancellationToken,
 }
 
 impl Backend {
-    /// Opens the database and reads the kitchens. Nothing runs yet: see `run` and `router`.
+    /// Opens the database and loads the kitchens. Call `run` to start the background tasks, and `router` to serve the API.
     pub async fn open(options: Options, stop: CancellationToken) -> Result<Self, Error> {
         Self::open_with(options, Arc::new(clock::boottime_ms), stop).await
     }
 
-    /// As `open`, with another monotonic clock: for tests of leases.
+    /// Like `open`, but with a custom monotonic clock, so that tests can make leases expire.
     pub async fn open_with(options: Options, clock: Clock, stop: CancellationToken) -> Result<Self, Error> {
         let store = Store::open(&options).await?;
         let backend = Self(Arc::new(Inner {
@@ -83,8 +87,8 @@ impl Backend {
             store,
             clock,
             directory: Mutex::default(),
-            bells: Bells::default(),
-            told: Mutex::default(),
+            signals: ChangeSignals::default(),
+            sent: Mutex::default(),
             keeper: Notify::new(),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stop,
@@ -96,7 +100,7 @@ impl Backend {
         Ok(backend)
     }
 
-    /// A fresh token for a client, an operator, or a registered kitchen. The only time that it is seen.
+    /// Issues a new token for a client, an operator or a registered kitchen. Only its hash is stored, so it can't be shown again.
     pub async fn issue_token(&self, holder: Holder) -> Result<String, Error> {
         let token = store::new_token();
         self.keep_token(token.clone(), holder).await?;
@@ -108,14 +112,14 @@ impl Backend {
         self.store().write(move |c| Box::pin(async move { store::add_token(c, &token, &holder, wall).await })).await
     }
 
-    /// A fresh token of a kitchen; its older ones are void.
+    /// Issues a new token for a kitchen and revokes the previous ones.
     pub async fn renew_token(&self, kitchen: &Id) -> Result<String, Error> {
         let token = store::new_token();
         self.set_token(kitchen, token.clone()).await?;
         Ok(token)
     }
 
-    /// This is the token of a kitchen from now on, and no other.
+    /// Sets a kitchen's token and revokes the previous ones.
     pub async fn set_token(&self, kitchen: &Id, token: String) -> Result<(), Error> {
         let holder = Holder { role: Role::Kitchen, name: kitchen.to_string() };
         let wall = clock::wall_ms();
@@ -129,7 +133,7 @@ impl Backend {
             .await
     }
 
-    /// Adds a kitchen, or changes who it is. True if it is new.
+    /// Adds a kitchen, or updates its registration. Returns true if the kitchen is new.
     pub async fn register(&self, registration: Registration) -> Result<bool, Error> {
         let id = registration.id.clone();
         let is_new =
@@ -141,7 +145,6 @@ impl Backend {
         Ok(is_new)
     }
 
-    /// Its options.
     pub fn options(&self) -> &Options {
         &self.0.options
     }
@@ -150,12 +153,12 @@ impl Backend {
         &self.0.store
     }
 
-    fn bells(&self) -> &Bells {
-        &self.0.bells
+    fn signals(&self) -> &ChangeSignals {
+        &self.0.signals
     }
 
     fn directory(&self) -> MutexGuard<'_, Directory> {
-        // Advice, refreshed every second: whatever a panic left there does no harm.
+        // A panic does not poison this mutex. That is safe: the directory is only a hint and is refreshed every second.
         self.0.directory.lock()
     }
 

@@ -1,43 +1,43 @@
-//! An order as its client states it: on the wire, and in the database.
+//! An order as requested by a client, in the format used by the API and the database.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_protocol::{Id, Millis};
 
-/// The most pizzas in one order.
+/// Maximum number of pizzas in one order.
 pub const ITEMS_MAX: usize = 100;
-/// The longest promise: a day.
+/// Maximum value of `promise_ms`: one day.
 pub const PROMISE_MS_MAX: Millis = 86_400_000;
 
-/// An order as its client states it; its id is in the path or in the key.
+/// An order as requested by a client. Its ID is in the path or in the `Idempotency-Key` header.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewOrder {
     /// One recipe for each pizza, 1 to 100.
     #[schema(min_items = 1, max_items = 100)]
     pub items: Vec<Id>,
-    /// Higher goes first; 0 is usual.
+    /// Priority: higher values go first; the default is 0.
     #[serde(default)]
     #[schema(minimum = -128, maximum = 127)]
     pub priority: i8,
-    /// With the client within so many milliseconds: 1 s to 24 h.
+    /// Time until the order must reach the client, in milliseconds: 1 s to 24 h.
     #[serde(default = "half_an_hour")]
     #[schema(value_type = u64, minimum = 1_000, maximum = 86_400_000)]
     pub promise_ms: Millis,
-    /// Where the client is; counts for the choice of the kitchen.
+    /// Location of the client, used to choose a kitchen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
 }
 
-/// A place on earth, in degrees.
+/// A geographic location, in degrees.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Place {
-    /// North is positive.
+    /// Latitude; positive values are north.
     #[schema(minimum = -90, maximum = 90)]
     pub lat: f64,
-    /// East is positive.
+    /// Longitude; positive values are east.
     #[schema(minimum = -180, maximum = 180)]
     pub lon: f64,
 }
@@ -47,10 +47,10 @@ fn half_an_hour() -> Millis {
 }
 
 impl NewOrder {
-    /// What is out of range, if anything is.
+    /// Describes the first value that is out of range, if any.
     pub fn fault(&self) -> Option<String> {
         if self.items.is_empty() || self.items.len() > ITEMS_MAX {
-            return Some(format!("items names {} recipes: use 1 to {ITEMS_MAX}", self.items.len()));
+            return Some(format!("items has {} recipes: use 1 to {ITEMS_MAX}", self.items.len()));
         }
         if !(1_000..=PROMISE_MS_MAX).contains(&self.promise_ms) {
             return Some(format!("promise_ms is {}: use 1000 to {PROMISE_MS_MAX}", self.promise_ms));
@@ -60,16 +60,16 @@ impl NewOrder {
 }
 
 impl Place {
-    /// What is out of range, if anything is.
+    /// Describes the error if the coordinates are out of range.
     pub fn fault(&self) -> Option<String> {
         let fine = (-90.0..=90.0).contains(&self.lat) && (-180.0..=180.0).contains(&self.lon);
         (!fine).then(|| format!("place is {} {}: use lat -90 to 90 and lon -180 to 180", self.lat, self.lon))
     }
 
-    /// How far another place is, in metres, as the crow flies.
+    /// Returns the great-circle distance to another place, in metres.
     ///
-    /// The haversine formula on a sphere of 6,371 km (R. W. Sinnott, "Virtues of the Haversine", Sky and Telescope 68, 1984); within half a
-    /// percent of the truth.
+    /// Uses the haversine formula on a sphere with a radius of 6,371 km (R. W. Sinnott, "Virtues of the Haversine", Sky and Telescope 68,
+    /// 1984). The error is at most half a percent.
     pub fn metres_to(&self, other: &Self) -> u64 {
         let (lat1, lat2) = (self.lat.to_radians(), other.lat.to_radians());
         let half_lat = (lat2 - lat1) / 2.0;
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn distances_are_right_within_half_a_percent() {
+    fn distance_is_accurate_to_within_half_a_percent() {
         let (berlin, munich) = (Place { lat: 52.5200, lon: 13.4050 }, Place { lat: 48.1351, lon: 11.5820 });
         let metres = berlin.metres_to(&munich);
         assert!((502_000..=507_000).contains(&metres), "{metres}");

@@ -1,6 +1,7 @@
-//! What an operator may set: a TOML file, then environment variables (`BRIGADE_BACKEND_LEASE_MS=60000`), then the command line.
+//! The backend's configuration. Command-line options override environment variables (`BRIGADE_BACKEND_LEASE_MS=60000`), which override the
+//! TOML file.
 //!
-//! docs/BACKEND.md explains every key.
+//! docs/orders/backend.md explains every key.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -10,52 +11,52 @@ use serde::{Deserialize, Serialize};
 use brigade_protocol::Millis;
 use brigade_web::telemetry;
 
-/// A backend's configuration. Spans are in milliseconds unless a name says otherwise.
+/// Configuration of the backend. Durations are in milliseconds unless the name says otherwise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// Where it listens.
+    /// Address to listen on.
     pub listen: SocketAddr,
-    /// A certificate and its key (PEM): it then listens with TLS. Both or none.
+    /// TLS certificate (PEM). Requires `tls_key`. If neither is set, the backend does not use TLS.
     pub tls_cert: Option<PathBuf>,
-    /// The key to it.
+    /// Private key of the certificate (PEM).
     pub tls_key: Option<PathBuf>,
-    /// Who signs the kitchens that are polled (PEM); None: whom this machine trusts.
+    /// CA certificate (PEM) for connections to polled kitchens. If None, the system trust store is used.
     pub ca: Option<PathBuf>,
-    /// `sqlite://file` or `postgres://user:password@host/name`.
+    /// Database URL: `sqlite://file` or `postgres://user:password@host/name`.
     pub database: String,
-    /// The first operator's token, for a start without a person; kept as its hash.
+    /// Token of the first operator, for automated installations. Only its hash is stored.
     pub operator_token: Option<String>,
-    /// How long a kitchen may begin what it holds, from when it asked: 5 s to 1 h.
+    /// Assignment lease: how long after its last request a kitchen may start backend orders, 5 s to 1 h.
     pub lease_ms: Millis,
-    /// How long a lease is waited for beyond its end: 1 s to 10 min.
+    /// Safety margin between the end of a lease and the reassignment of the orders: 1 s to 10 min.
     pub margin_ms: Millis,
-    /// A kitchen without contact for so long gets no new orders: 2 s to 10 min.
+    /// Time without contact after which a kitchen gets no new orders: 2 s to 10 min.
     pub unreachable_ms: Millis,
-    /// How much later than promised an order is still taken.
+    /// Maximum expected delay beyond the promised time. New orders that would be later are rejected.
     pub late_ms_max: Millis,
-    /// The way to a client, per kilometre as the crow flies.
+    /// Travel time to a client, per kilometre of straight-line distance.
     pub travel_ms_per_km: Millis,
-    /// What becomes of an order that is begun in a kitchen out of reach.
+    /// Policy for started orders in unreachable kitchens.
     pub started_policy: StartedPolicy,
-    /// With `fail`: after so long without contact.
+    /// Time without contact after which these orders fail, if `started_policy` is `fail`.
     pub started_fail_ms: Millis,
-    /// Log lines are kept for so many hours.
+    /// How long log lines are kept, in hours.
     pub logs_keep_hours: u64,
-    /// Connections to PostgreSQL, 2 to 200; SQLite has one writer and four readers.
+    /// Maximum number of PostgreSQL connections, 2 to 200. Has no effect on SQLite, which uses one writer and four readers.
     pub connections: u32,
-    /// Logs of this program.
+    /// Options for the backend's own log.
     pub log: telemetry::Options,
 }
 
-/// What becomes of an order that is begun in a kitchen out of reach. It never goes to a second kitchen by itself.
+/// Policy for started orders in unreachable kitchens. These orders are never moved to another kitchen automatically.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum StartedPolicy {
-    /// A person decides.
+    /// Wait for a person's decision.
     #[default]
     Wait,
-    /// It fails after `started_fail_ms`.
+    /// Fail the order after `started_fail_ms`.
     Fail,
 }
 
@@ -83,7 +84,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// All that is out of its range, each as one sentence that names the key.
+    /// Returns an error message for each invalid value. Each message contains the key.
     pub fn faults(&self) -> Vec<String> {
         let ranges = [
             ("lease_ms", self.lease_ms, 5_000, 3_600_000),
@@ -99,7 +100,7 @@ impl Options {
         let mut faults: Vec<String> =
             out.map(|(key, value, min, max)| format!("{key} is {value}: use {min} to {max}")).collect();
         if self.tls_cert.is_some() != self.tls_key.is_some() {
-            faults.push("tls_cert and tls_key belong together: name both, or none".to_owned());
+            faults.push("only one of tls_cert and tls_key is set: set both, or neither".to_owned());
         }
         if !self.database.starts_with("sqlite:") && !self.is_postgres() {
             faults.push("database must begin with sqlite:// or postgres://".to_owned());
@@ -107,13 +108,12 @@ impl Options {
         faults
     }
 
-    /// True if the database is PostgreSQL.
     pub fn is_postgres(&self) -> bool {
         self.database.starts_with("postgres:") || self.database.starts_with("postgresql:")
     }
 
-    /// The longest that an exchange may wait for something to tell: the kitchen must be heard often enough not to count as unreachable,
-    /// and must renew its lease in time.
+    /// Returns the longest time that an exchange may wait for instructions. It must be short enough for the kitchen to stay reachable and
+    /// to renew its lease in time.
     pub fn wait_ms_max(&self) -> Millis {
         30_000.min(self.unreachable_ms / 2).min(self.lease_ms / 3)
     }
@@ -124,12 +124,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_defaults_are_within_their_ranges() {
+    fn default_options_are_valid() {
         assert_eq!(Options::default().faults(), Vec::<String>::new());
     }
 
     #[test]
-    fn a_value_out_of_range_is_named() {
+    fn error_message_for_invalid_option_contains_its_key() {
         let options = Options { lease_ms: 1, database: "mysql://x".to_owned(), ..Options::default() };
         let faults = options.faults();
         assert!(faults[0].contains("lease_ms is 1") && faults[1].contains("database"), "{faults:?}");

@@ -1,10 +1,10 @@
-//! Where an order of the backend stands, and what each input does to it: pure and total.
+//! The state machine of a backend order, which decides how each input changes the order. Pure and total.
 //!
-//! Nothing here reads a clock or a database. The simulation drives exactly these functions; the store writes what they return, by
-//! compare-and-set on the row's revision. tests/golden/backend_orders.txt shows every state with every input.
+//! Nothing here reads a clock or a database. The store writes the results by compare-and-set on the row's revision. The simulation runs the
+//! same functions. tests/golden/backend_orders.txt lists the result of every input in every state.
 //!
-//! The rule that everything else serves: an order is the business of at most one kitchen, the one that `Standing::owner` names. From
-//! STARTING on only that kitchen can give it up.
+//! Invariant: at most one kitchen may work on an order: the one returned by `Standing::owner`. Once an order is STARTING, it can go to
+//! another kitchen only if its kitchen returns it.
 
 mod state;
 
@@ -15,105 +15,104 @@ use brigade_protocol::exchange::Progress;
 
 pub use state::State;
 
-/// What decides about an order.
+/// The fields of an order that the state machine reads and writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Standing {
-    /// Where it is.
     pub state: State,
-    /// Whose it is, or who ended it; none while it waits, and when the backend ended it.
+    /// Kitchen that has the order or finished it. None if the order is waiting, or if the backend cancelled it or gave it up.
     pub kitchen: Option<Id>,
-    /// How often it was given to a kitchen.
+    /// Number of times that the order has been assigned to a kitchen. It also identifies the current assignment.
     pub assignment: u64,
-    /// The client takes it back, and the kitchen may have begun.
+    /// True if the client cancelled the order when the kitchen might already have started it.
     pub cancel_requested: bool,
 }
 
-/// What happens to an order.
+/// An event that may change an order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// It is given to this kitchen.
+    /// Assign a waiting order to this kitchen.
     Assign(Id),
-    /// The assignment lease of this kitchen is over, proven by the watch: it goes to another one.
+    /// Move the order to another kitchen, because the assignment lease has expired (as proven by `Watch`).
     Move {
-        /// Whose lease is over.
+        /// Kitchen whose lease has expired.
         from: Id,
-        /// Who gets it.
+        /// Kitchen that gets the order.
         to: Id,
     },
-    /// A kitchen says how far it is, under an assignment.
+    /// A kitchen reports progress under an assignment number.
     News(Id, u64, Progress),
-    /// The client takes it back.
+    /// The client cancels the order.
     Cancel,
-    /// A person, or the policy, gives up what was begun out of reach.
+    /// Give up a started order because its kitchen is unreachable. A person or the policy has decided this.
     Fail,
 }
 
-/// What comes of it.
+/// Result of an input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It stands so from now on.
+    /// The order changes to this standing.
     Change(Standing),
-    /// Nothing, and why.
+    /// The order stays as it is, for this reason.
     Unchanged(Why),
 }
 
 /// Why an input changed nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Why {
-    /// It is so already.
-    AlreadySo,
-    /// It is further than that.
-    Behind,
-    /// It is not this kitchen's, or not under this assignment: to be answered as revoked.
-    NotTheirs,
-    /// It ended.
-    Ended,
-    /// It has a kitchen.
+    /// The order is already in the requested state.
+    SameState,
+    /// The order has already passed that state.
+    Outdated,
+    /// The order is not assigned to this kitchen, or has a different assignment number. The exchange revokes it.
+    NotAssigned,
+    /// The order is closed.
+    Closed,
+    /// The order already has a kitchen.
     NotWaiting,
-    /// It is begun, or about to be: only its kitchen can give it up.
-    Begun,
-    /// It is not begun: there is nothing to give up.
-    NotBegun,
+    /// The order has been started, or is about to be. Only its kitchen can return it.
+    Started,
+    /// The order has not been started, so there is nothing to give up.
+    NotStarted,
 }
 
 impl Why {
-    /// The word for logs and golden files.
+    /// Returns the text used in logs and golden files.
     pub fn as_str(self) -> &'static str {
         match self {
-            Self::AlreadySo => "already so",
-            Self::Behind => "behind",
-            Self::NotTheirs => "not theirs",
-            Self::Ended => "ended",
-            Self::NotWaiting => "not waiting",
-            Self::Begun => "begun",
-            Self::NotBegun => "not begun",
+            Self::SameState => "already in this state",
+            Self::Outdated => "already past this state",
+            Self::NotAssigned => "not assigned to this kitchen",
+            Self::Closed => "already closed",
+            Self::NotWaiting => "already assigned",
+            Self::Started => "already started",
+            Self::NotStarted => "not started",
         }
     }
 }
 
 impl Standing {
-    /// How a new order stands: given to a kitchen, or waiting.
+    /// Returns the standing of a new order: assigned, or waiting if `kitchen` is None.
     pub fn new(kitchen: Option<Id>) -> Self {
         let state = if kitchen.is_some() { State::Assigned } else { State::Waiting };
         Self { state, assignment: u64::from(kitchen.is_some()), kitchen, cancel_requested: false }
     }
 
-    /// The kitchen that may work at it.
+    /// Returns the kitchen that may work on the order.
     pub fn owner(&self) -> Option<&Id> {
         if self.state.is_open() { self.kitchen.as_ref() } else { None }
     }
 
-    /// True if this kitchen, under this assignment, is the one that may work at it.
+    /// Returns true if this kitchen may work on the order under this assignment.
     pub fn is_owned_by(&self, kitchen: &Id, assignment: u64) -> bool {
         self.owner() == Some(kitchen) && self.assignment == assignment
     }
 
-    /// What the input does.
+    /// Decides how the input changes the order.
     pub fn decide(&self, input: &Input) -> Verdict {
         match input {
             Input::Assign(to) => self.assign(to),
             Input::Move { from, to } => self.move_away(from, to),
-            Input::News(kitchen, assignment, progress) => self.hear(kitchen, *assignment, *progress),
+            Input::News(kitchen, assignment, progress) => self.apply_progress(kitchen, *assignment, *progress),
             Input::Cancel => self.cancel(),
             Input::Fail => self.fail(),
         }
@@ -121,48 +120,48 @@ impl Standing {
 
     fn assign(&self, to: &Id) -> Verdict {
         match self.state {
-            State::Waiting => self.given(to),
+            State::Waiting => self.assign_to(to),
             State::Assigned | State::Accepted | State::Starting | State::InProgress => {
                 Verdict::Unchanged(Why::NotWaiting)
             }
-            State::Ready | State::Collected | State::Cancelled | State::Failed => Verdict::Unchanged(Why::Ended),
+            State::Ready | State::Collected | State::Cancelled | State::Failed => Verdict::Unchanged(Why::Closed),
         }
     }
 
     fn move_away(&self, from: &Id, to: &Id) -> Verdict {
         match self.state {
-            State::Assigned | State::Accepted if self.kitchen.as_ref() == Some(from) => self.given(to),
-            State::Waiting | State::Assigned | State::Accepted => Verdict::Unchanged(Why::NotTheirs),
-            State::Starting | State::InProgress => Verdict::Unchanged(Why::Begun),
-            State::Ready | State::Collected | State::Cancelled | State::Failed => Verdict::Unchanged(Why::Ended),
+            State::Assigned | State::Accepted if self.kitchen.as_ref() == Some(from) => self.assign_to(to),
+            State::Waiting | State::Assigned | State::Accepted => Verdict::Unchanged(Why::NotAssigned),
+            State::Starting | State::InProgress => Verdict::Unchanged(Why::Started),
+            State::Ready | State::Collected | State::Cancelled | State::Failed => Verdict::Unchanged(Why::Closed),
         }
     }
 
-    fn hear(&self, kitchen: &Id, assignment: u64, progress: Progress) -> Verdict {
+    fn apply_progress(&self, kitchen: &Id, assignment: u64, progress: Progress) -> Verdict {
         let theirs = self.kitchen.as_ref() == Some(kitchen) && self.assignment == assignment;
         if !theirs {
-            return Verdict::Unchanged(Why::NotTheirs);
+            return Verdict::Unchanged(Why::NotAssigned);
         }
         match (self.state, progress) {
             (State::Ready, Progress::Collected) => self.at(State::Collected),
             (State::Ready, Progress::Ready) | (State::Collected, Progress::Collected) => {
-                Verdict::Unchanged(Why::AlreadySo)
+                Verdict::Unchanged(Why::SameState)
             }
-            (State::Ready | State::Collected | State::Cancelled | State::Failed, _) => Verdict::Unchanged(Why::Ended),
-            _ => state_of(progress).map_or_else(|| self.given_back(), |state| self.go_on(state)),
+            (State::Ready | State::Collected | State::Cancelled | State::Failed, _) => Verdict::Unchanged(Why::Closed),
+            _ => state_of(progress).map_or_else(|| self.return_order(), |state| self.advance_to(state)),
         }
     }
 
-    fn go_on(&self, state: State) -> Verdict {
+    fn advance_to(&self, state: State) -> Verdict {
         match state.cmp(&self.state) {
-            Ordering::Less => Verdict::Unchanged(Why::Behind),
-            Ordering::Equal => Verdict::Unchanged(Why::AlreadySo),
+            Ordering::Less => Verdict::Unchanged(Why::Outdated),
+            Ordering::Equal => Verdict::Unchanged(Why::SameState),
             Ordering::Greater => self.at(state),
         }
     }
 
-    fn given_back(&self) -> Verdict {
-        // What the client has taken back meanwhile needs no other kitchen.
+    fn return_order(&self) -> Verdict {
+        // If the client has cancelled the order in the meantime, no other kitchen needs to make it.
         let state = if self.cancel_requested { State::Cancelled } else { State::Waiting };
         Verdict::Change(Self { state, kitchen: None, ..self.clone() })
     }
@@ -172,10 +171,10 @@ impl Standing {
             State::Waiting | State::Assigned | State::Accepted => {
                 Verdict::Change(Self { state: State::Cancelled, kitchen: None, cancel_requested: true, ..self.clone() })
             }
-            State::Starting | State::InProgress if self.cancel_requested => Verdict::Unchanged(Why::AlreadySo),
+            State::Starting | State::InProgress if self.cancel_requested => Verdict::Unchanged(Why::SameState),
             State::Starting | State::InProgress => Verdict::Change(Self { cancel_requested: true, ..self.clone() }),
-            State::Cancelled => Verdict::Unchanged(Why::AlreadySo),
-            State::Ready | State::Collected | State::Failed => Verdict::Unchanged(Why::Ended),
+            State::Cancelled => Verdict::Unchanged(Why::SameState),
+            State::Ready | State::Collected | State::Failed => Verdict::Unchanged(Why::Closed),
         }
     }
 
@@ -184,13 +183,13 @@ impl Standing {
             State::Starting | State::InProgress => {
                 Verdict::Change(Self { state: State::Failed, kitchen: None, ..self.clone() })
             }
-            State::Waiting | State::Assigned | State::Accepted => Verdict::Unchanged(Why::NotBegun),
-            State::Failed => Verdict::Unchanged(Why::AlreadySo),
-            State::Ready | State::Collected | State::Cancelled => Verdict::Unchanged(Why::Ended),
+            State::Waiting | State::Assigned | State::Accepted => Verdict::Unchanged(Why::NotStarted),
+            State::Failed => Verdict::Unchanged(Why::SameState),
+            State::Ready | State::Collected | State::Cancelled => Verdict::Unchanged(Why::Closed),
         }
     }
 
-    fn given(&self, to: &Id) -> Verdict {
+    fn assign_to(&self, to: &Id) -> Verdict {
         let (state, kitchen, assignment) = (State::Assigned, Some(to.clone()), self.assignment + 1);
         Verdict::Change(Self { state, kitchen, assignment, cancel_requested: false })
     }
@@ -200,7 +199,7 @@ impl Standing {
     }
 }
 
-/// The state that a kitchen's word means; none for an order that is given back.
+/// Returns the order state that corresponds to a kitchen's progress report, or None if the kitchen returned the order.
 fn state_of(progress: Progress) -> Option<State> {
     match progress {
         Progress::Accepted => Some(State::Accepted),

@@ -1,4 +1,4 @@
-//! Orders come in, get a kitchen, change and end: each change is decided by `order`, and written by compare-and-set.
+//! Places, changes and cancels orders. The `order` module decides each change; this module writes it by compare-and-set.
 
 use brigade_protocol::{Id, Millis};
 
@@ -9,47 +9,47 @@ use super::order::{Input, Standing, Verdict, Why};
 use super::routing::{Choice, NoKitchen, Wanted, choose_kitchen};
 use super::store::{self, Change, Connection, Error, OrderRow};
 
-/// How often a change is tried while others change the same order.
-const TRIES: usize = 16;
+/// Maximum number of attempts to change an order while other writers are changing it.
+const TRIES_MAX: usize = 16;
 
-/// Why an order is not taken. Nothing is stored then.
+/// Why an order was rejected. Rejected orders are not stored.
 #[derive(Debug, thiserror::Error)]
 pub enum PlaceError {
-    /// Its id belongs to an order with other content.
-    #[error("order {0} exists and was stated otherwise: take another id, or repeat what was stated")]
+    /// The ID belongs to an order with different content.
+    #[error("order {0} already exists with different content: use a new ID for a new order")]
     Reused(Id),
-    /// No kitchen has ever offered a recipe.
-    #[error("no kitchen knows the recipe {0}: see /v1/menu")]
+    /// No kitchen offers one of the recipes.
+    #[error("no kitchen offers the recipe {0}: see /v1/menu")]
     UnknownRecipe(Id),
-    /// No kitchen can take it now.
-    #[error("no kitchen can make this at the moment: try again")]
+    /// No kitchen can currently take the order.
+    #[error("no kitchen can make this order at the moment: try again later")]
     NoKitchen(Vec<Other>),
-    /// All would be too late.
-    #[error("every kitchen would be too late: the earliest would be with the client in {} s", earliest_ms / 1_000)]
+    /// Every kitchen would be too late.
+    #[error("every kitchen would be too late: the order could arrive in {} s at the earliest. Allow more time, or try again later", earliest_ms / 1_000)]
     TooLate {
-        /// When the earliest would be there, in milliseconds.
+        /// Earliest possible arrival at the client, in milliseconds from now.
         earliest_ms: Millis,
     },
-    /// The database did not do as asked.
+    /// A database operation failed.
     #[error(transparent)]
     Store(#[from] Error),
 }
 
-/// Why an order is not cancelled.
+/// Why an order was not cancelled.
 #[derive(Debug, thiserror::Error)]
 pub enum CancelError {
-    /// There is none.
-    #[error("no order {0}")]
+    /// The order does not exist.
+    #[error("there is no order {0}")]
     Unknown(Id),
-    /// It ended.
-    #[error("order {} is {}: it is too late", .0.id, .0.standing.state)]
+    /// The order is closed.
+    #[error("order {} is {}: it can no longer be cancelled", .0.id, .0.standing.state)]
     TooLate(Box<OrderRow>),
-    /// The database did not do as asked.
+    /// A database operation failed.
     #[error(transparent)]
     Store(#[from] Error),
 }
 
-/// What is written beside the new standing.
+/// Texts for the order's history, written together with the new standing.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Note {
     pub what: String,
@@ -58,7 +58,7 @@ pub(super) struct Note {
 }
 
 impl Backend {
-    /// Takes an order. True if it is new; the same again changes nothing.
+    /// Places an order. Returns true if the order is new, and false if the same request was repeated, which changes nothing.
     pub async fn place(&self, id: Id, body: NewOrder, client: &str) -> Result<(OrderRow, bool), PlaceError> {
         if let Some(row) = self.store().order(&id).await? {
             return same(row, &body);
@@ -70,12 +70,12 @@ impl Backend {
         let created =
             self.store().write(move |c| Box::pin(async move { store::insert_order(c, &insert, wall).await })).await?;
         if !created {
-            // Somebody placed it a moment ago.
+            // A concurrent request has just placed the same order.
             let row = self.store().order(&id).await?.ok_or(Error::Contention)?;
             return same(row, &new.body);
         }
-        self.ring(&id, [Some(&choice.kitchen), None]);
-        tracing::debug!(order.id = %id, kitchen = %choice.kitchen, "Order {id} goes to {}", choice.kitchen);
+        self.signal_change(&id, [Some(&choice.kitchen), None]);
+        tracing::debug!(order.id = %id, kitchen = %choice.kitchen, "Assigned order {id} to kitchen {}", choice.kitchen);
         let standing = Standing::new(new.kitchen);
         let (reason, returned_by) = (String::new(), None);
         let (body, client, revision) = (new.body, new.client, 1);
@@ -93,7 +93,7 @@ impl Backend {
         Ok((row, true))
     }
 
-    /// The kitchen that suits best, which is counted as given to it at once.
+    /// Chooses the best kitchen and immediately counts the order's pizzas as assigned to it.
     pub(super) fn choose(
         &self,
         body: &NewOrder,
@@ -105,7 +105,7 @@ impl Backend {
         if let Some(recipe) = body.items.iter().find(|recipe| !directory.knows(recipe)) {
             return Err(PlaceError::UnknownRecipe(recipe.clone()));
         }
-        // What was accepted is made, however late.
+        // An order that has already been accepted is made even if it will be late.
         let late_ms_max = is_new.then_some(self.options().late_ms_max);
         let wanted = Wanted { items: &body.items, promise_ms, late_ms_max, returned_by };
         let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
@@ -117,7 +117,7 @@ impl Backend {
         Ok(choice)
     }
 
-    /// When such an order would be ready, and where; nothing is kept.
+    /// Estimates when and where an order would be ready. Stores nothing.
     pub fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
         let directory = self.directory();
         if let Some(recipe) = body.items.iter().find(|recipe| !directory.knows(recipe)) {
@@ -132,67 +132,68 @@ impl Backend {
         })
     }
 
-    /// The client takes an order back: at once if it is not begun, otherwise the kitchen is asked.
+    /// Cancels an order immediately if it has not been started. Otherwise, asks its kitchen to cancel it.
     pub async fn cancel(&self, order: &Id, reason: &str) -> Result<OrderRow, CancelError> {
         let note = Note { what: format!("cancellation: {reason}"), reason: Some(reason.to_owned()), why: None };
         let changed = self.change(order, None, Input::Cancel, note).await?;
         let (row, verdict) = changed.ok_or_else(|| CancelError::Unknown(order.clone()))?;
         match verdict {
-            Verdict::Change(_) | Verdict::Unchanged(Why::AlreadySo) => Ok(row),
+            Verdict::Change(_) | Verdict::Unchanged(Why::SameState) => Ok(row),
             Verdict::Unchanged(
-                Why::Ended | Why::Behind | Why::NotTheirs | Why::NotWaiting | Why::Begun | Why::NotBegun,
+                Why::Closed | Why::Outdated | Why::NotAssigned | Why::NotWaiting | Why::Started | Why::NotStarted,
             ) => Err(CancelError::TooLate(Box::new(row))),
         }
     }
 
-    /// Gives up an order that is begun in a kitchen out of reach.
+    /// Gives up a started order whose kitchen is unreachable.
     pub(super) async fn fail(&self, order: &Id, reason: &str) -> Result<Option<(OrderRow, Verdict)>, Error> {
         let note = Note { what: format!("given up: {reason}"), reason: Some(reason.to_owned()), why: None };
         self.change(order, None, Input::Fail, note).await
     }
 
-    /// Decides about an order and writes what comes of it. With `still`, only while that kitchen's beat is the one that was watched, under
-    /// the lock of its row. Returns the order as it then is; none if there is none.
+    /// Applies an input to an order and stores the result. If `expected` contains a kitchen and its exchange counter, the order changes only
+    /// if there has been no exchange since, and the kitchen's row is locked until the change is committed. Returns the order after the change,
+    /// or None if the order does not exist.
     pub(super) async fn change(
         &self,
         order: &Id,
-        still: Option<(Id, u64)>,
+        expected: Option<(Id, u64)>,
         input: Input,
         note: Note,
     ) -> Result<Option<(OrderRow, Verdict)>, Error> {
         let (wall, id) = (self.now().wall, order.clone());
-        let done = self.store().write(move |c| Box::pin(decide_in(c, id, still, input, note, wall))).await?;
+        let done = self.store().write(move |c| Box::pin(decide_in(c, id, expected, input, note, wall))).await?;
         Ok(done.map(|(before, after, verdict)| {
             if matches!(verdict, Verdict::Change(_)) {
-                self.ring(order, [before.standing.kitchen.as_ref(), after.standing.kitchen.as_ref()]);
+                self.signal_change(order, [before.standing.kitchen.as_ref(), after.standing.kitchen.as_ref()]);
             }
             (after, verdict)
         }))
     }
 
-    /// Wakes who follows the order, and these kitchens.
-    pub(super) fn ring(&self, order: &Id, kitchens: [Option<&Id>; 2]) {
-        self.bells().ring_order(order.as_str());
-        kitchens.into_iter().flatten().for_each(|kitchen| self.bells().ring_kitchen(kitchen.as_str()));
+    /// Wakes the requests that are waiting for changes to this order or for instructions to these kitchens.
+    pub(super) fn signal_change(&self, order: &Id, kitchens: [Option<&Id>; 2]) {
+        self.signals().signal_order(order.as_str());
+        kitchens.into_iter().flatten().for_each(|kitchen| self.signals().signal_kitchen(kitchen.as_str()));
     }
 }
 
 async fn decide_in(
     connection: &mut Connection,
     id: Id,
-    still: Option<(Id, u64)>,
+    expected: Option<(Id, u64)>,
     input: Input,
     note: Note,
     wall: u64,
 ) -> Result<Option<(OrderRow, OrderRow, Verdict)>, Error> {
-    if let Some((kitchen, beat)) = still
-        && !store::hold_still(connection, &kitchen, beat).await?
+    if let Some((kitchen, beat)) = expected
+        && !store::lock_at_beat(connection, &kitchen, beat).await?
     {
-        // It has made contact since: its lease is not over.
+        // The kitchen has made contact since, so its lease has not expired.
         let row = store::order_in(connection, &id).await?;
-        return Ok(row.map(|row| (row.clone(), row, Verdict::Unchanged(Why::NotTheirs))));
+        return Ok(row.map(|row| (row.clone(), row, Verdict::Unchanged(Why::NotAssigned))));
     }
-    for _ in 0..TRIES {
+    for _ in 0..TRIES_MAX {
         let Some(row) = store::order_in(connection, &id).await? else { return Ok(None) };
         let standing = match row.standing.decide(&input) {
             Verdict::Change(standing) => standing,
@@ -207,7 +208,7 @@ async fn decide_in(
     Err(Error::Contention)
 }
 
-/// The row after a change.
+/// Returns the row after a change.
 pub(super) fn changed(row: OrderRow, change: Change, wall: u64) -> OrderRow {
     OrderRow {
         standing: change.standing,

@@ -1,8 +1,8 @@
-//! Poll mode: the backend calls kitchens that can't or must not call it. The exchange is the same; only who opens the connection differs.
+//! Poll mode: the backend calls kitchens that can't or must not call it. Only the direction of the connection differs from pull mode.
 //!
-//! One instance polls a kitchen at a time, by a claim that it renews every second. A claim that stood still is taken over by who has
-//! watched that, on its own monotonic clock. Two pollers at once would be a waste and nothing worse: exchanges are serialised by the
-//! kitchen's row, and kitchens absorb answers that they know.
+//! Each kitchen is polled by one backend instance, which holds a claim and renews it every second. If a claim has not been renewed for
+//! `STALE_MS`, measured by the monotonic clock of another instance, that instance takes it over. If two instances polled the same kitchen,
+//! this would be wasteful but harmless: the kitchen's row serializes exchanges, and kitchens ignore repeated answers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,28 +21,28 @@ use super::exchange::{ExchangeError, Waiting};
 use super::store::{self, Error, Mode, Registration};
 use super::watch::Watch;
 
-/// A claim is renewed so often …
+/// Interval at which claims are renewed.
 const RENEW: Duration = Duration::from_secs(1);
-/// … and taken over when it stood still for so long, in milliseconds.
+/// Time without a renewal after which another instance may take over the claim, in milliseconds.
 const STALE_MS: Millis = 5_000;
-/// Between two tries at a kitchen that does not answer: from, and to.
+/// Shortest and longest delay before retrying a kitchen that does not respond, in milliseconds.
 const RETRY_MS: (u64, u64) = (100, 5_000);
-/// How long a kitchen may take beyond the time that it is asked to wait.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// Timeout for a kitchen's response, in addition to the requested wait.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Why a kitchen was not polled.
+/// Why polling a kitchen failed.
 #[derive(Debug, thiserror::Error)]
 enum PollError {
-    #[error("no url is registered")]
+    #[error("no URL is registered")]
     NoUrl,
-    #[error("it does not answer: {0}")]
+    #[error("the request failed: {0}")]
     Http(#[from] reqwest::Error),
     #[error(transparent)]
     Exchange(#[from] ExchangeError),
 }
 
 impl PollError {
-    /// True when the kitchen answers, and does not let the backend in.
+    /// Returns true if the kitchen rejected the backend's token.
     fn is_refusal(&self) -> bool {
         let status = match self {
             Self::Http(error) => error.status(),
@@ -63,16 +63,16 @@ pub(super) struct Poller {
 
 impl Poller {
     pub(super) fn new(backend: Backend, dialer: &Dialer) -> Self {
-        let client = dialer.http().build().expect("a client without files needs nothing that can fail");
+        let client = dialer.http().build().expect("a client without certificate files can always be built");
         let instance = format!("{:016x}", rand::random::<u64>());
         Self { backend, instance, client, claims: Watch::default(), polled: BTreeMap::new() }
     }
 
-    /// Polls what this instance has claimed, until it is dropped.
+    /// Claims kitchens and polls them until the future is dropped.
     pub(super) async fn run(mut self) {
         loop {
             if let Err(error) = self.claim().await {
-                tracing::warn!(%error, "Claims were not renewed, the next round tries again: {error}");
+                tracing::warn!(%error, "Failed to claim kitchens for polling, will retry: {error}");
             }
             sleep(RENEW).await;
         }
@@ -85,25 +85,25 @@ impl Poller {
         }
         let instance = self.instance.clone();
         let store = self.backend.store().clone();
-        store.write(move |c| Box::pin(async move { store::raise_claims(c, &instance).await })).await?;
+        store.write(move |c| Box::pin(async move { store::renew_claims(c, &instance).await })).await?;
         let claims = store.claims().await?;
         let now_ms = self.backend.now().ms;
-        claims.iter().for_each(|claim| self.claims.look(&claim.kitchen, claim.beat, STALE_MS, now_ms));
+        claims.iter().for_each(|claim| self.claims.record_beat(&claim.kitchen, claim.beat, STALE_MS, now_ms));
         let mut mine = Vec::new();
         for kitchen in wanted {
             let claim = claims.iter().find(|claim| claim.kitchen == kitchen);
             if claim.is_some_and(|claim| claim.instance == self.instance)
-                || self.take(&kitchen, claim.is_some()).await?
+                || self.claim_kitchen(&kitchen, claim.is_some()).await?
             {
                 mine.push(kitchen);
             }
         }
-        self.keep(&mine);
+        self.update_polls(&mine);
         Ok(())
     }
 
-    /// Claims a kitchen that nobody polls. False if somebody does.
-    async fn take(&self, kitchen: &Id, is_claimed: bool) -> Result<bool, Error> {
+    /// Claims a kitchen, unless another instance is polling it. Returns true if the claim succeeded.
+    async fn claim_kitchen(&self, kitchen: &Id, is_claimed: bool) -> Result<bool, Error> {
         let over = self.claims.lease_over(kitchen, 0, self.backend.now().ms);
         if is_claimed && over.is_none() {
             return Ok(false);
@@ -113,8 +113,8 @@ impl Poller {
         self.backend.store().write(move |c| Box::pin(async move { store::claim(c, &id, &instance, seen).await })).await
     }
 
-    /// Begins with what is new, ends what is not ours any more.
-    fn keep(&mut self, mine: &[Id]) {
+    /// Starts polling newly claimed kitchens, and stops polling those that this instance no longer claims.
+    fn update_polls(&mut self, mine: &[Id]) {
         self.polled.retain(|kitchen, (stop, task)| {
             let stays = mine.contains(kitchen) && !task.is_finished();
             if !stays {
@@ -152,7 +152,7 @@ impl Backend {
     }
 }
 
-/// Exchanges with one kitchen again and again.
+/// Repeatedly performs exchanges with a kitchen.
 async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
     let (mut tries, mut retry_ms) = (0, RETRY_MS.0);
     let (mut last, mut is_refused) = (None, false);
@@ -160,16 +160,16 @@ async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
         match turn(&backend, &client, &kitchen, tries, &mut last).await {
             Ok(()) => (retry_ms, is_refused) = (RETRY_MS.0, false),
             Err(error) => {
-                // Once: it is tried again all the time.
+                // Warn only once, because the poller keeps retrying.
                 if error.is_refusal() && !std::mem::replace(&mut is_refused, true) {
-                    let what = "register it with an api_token of role backend that the kitchen added";
-                    tracing::warn!(%kitchen, %error, "Kitchen {kitchen} does not take the backend's token: {what}");
+                    let what = "create a token with the role backend in the kitchen, and register it here as the kitchen's api_token";
+                    tracing::warn!(%kitchen, %error, "Kitchen {kitchen} rejected the backend's token: {what}");
                 }
-                tracing::debug!(%kitchen, %error, "Kitchen {kitchen} was not polled: {error}");
+                tracing::debug!(%kitchen, %error, "Failed to poll kitchen {kitchen}: {error}");
                 metrics::counter!("brigade_backend_polls_failed_total").increment(1);
-                // Another replica may be the one that lives.
+                // Try the next replica: this one may be down.
                 tries += 1;
-                // Jitter: kitchens that went down together are not called together.
+                // Random jitter prevents kitchens that failed at the same time from being retried at the same time.
                 sleep(Duration::from_millis(rand::random_range(retry_ms / 2..=retry_ms))).await;
                 retry_ms = (retry_ms * 2).min(RETRY_MS.1);
             }
@@ -177,7 +177,8 @@ async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
     }
 }
 
-/// One exchange: asks the kitchen, and waits there unless there is something to tell; then tells it.
+/// Performs one exchange: fetches the kitchen's request and sends the answer. If the backend has no instructions for the kitchen, the
+/// kitchen may delay its request until it has news.
 async fn turn(
     backend: &Backend,
     client: &reqwest::Client,
@@ -187,44 +188,47 @@ async fn turn(
 ) -> Result<(), PollError> {
     let registration = backend.registration(kitchen).ok_or(PollError::NoUrl)?;
     let url = registration.urls.get(tries % registration.urls.len().max(1)).ok_or(PollError::NoUrl)?;
-    let line =
-        Line { client, url: format!("{}/v1/backend/exchange", url.trim_end_matches('/')), registration: &registration };
-    let mut ear = backend.bells().of_kitchen(kitchen);
+    let connection = KitchenClient {
+        client,
+        url: format!("{}/v1/backend/exchange", url.trim_end_matches('/')),
+        registration: &registration,
+    };
+    let mut signal = backend.signals().subscribe_to_kitchen(kitchen);
     let request = loop {
-        ear.mark_unchanged();
+        signal.mark_unchanged();
         let news = match last.as_ref() {
             Some(request) => backend.has_news(kitchen, request).await?,
             None => true,
         };
         let wait_ms = if news { 0 } else { backend.options().wait_ms_max() };
         tokio::select! {
-            request = line.ask(wait_ms) => break request?,
-            // Something is to be told: the waiting question is dropped, and a quick one takes its place.
-            _ = ear.changed(), if wait_ms > 0 => {}
+            request = connection.fetch_request(wait_ms) => break request?,
+            // There are new instructions: drop the waiting request and send one that returns immediately.
+            _ = signal.changed(), if wait_ms > 0 => {}
         }
     };
     let answer = backend.exchange(kitchen, &request, Waiting::No).await?;
-    line.tell(&answer).await?;
+    connection.send_answer(&answer).await?;
     *last = Some(request);
     Ok(())
 }
 
-/// A way to a kitchen.
-struct Line<'a> {
+/// Everything needed to call one kitchen.
+struct KitchenClient<'a> {
     client: &'a reqwest::Client,
     url: String,
     registration: &'a Registration,
 }
 
-impl Line<'_> {
-    async fn ask(&self, wait_ms: Millis) -> Result<ExchangeRequest, reqwest::Error> {
+impl KitchenClient<'_> {
+    async fn fetch_request(&self, wait_ms: Millis) -> Result<ExchangeRequest, reqwest::Error> {
         let request = self.client.get(&self.url).query(&[("wait_ms", wait_ms)]);
-        let request = request.timeout(Duration::from_millis(wait_ms) + PATIENCE);
+        let request = request.timeout(Duration::from_millis(wait_ms) + RESPONSE_TIMEOUT);
         self.authorized(request).send().await?.error_for_status()?.json().await
     }
 
-    async fn tell(&self, answer: &ExchangeAnswer) -> Result<(), reqwest::Error> {
-        let request = self.client.put(&self.url).json(answer).timeout(PATIENCE);
+    async fn send_answer(&self, answer: &ExchangeAnswer) -> Result<(), reqwest::Error> {
+        let request = self.client.put(&self.url).json(answer).timeout(RESPONSE_TIMEOUT);
         self.authorized(request).send().await?.error_for_status().map(drop)
     }
 

@@ -1,8 +1,9 @@
-//! Which kitchen an order goes to: `choose_kitchen`. Pure, total, deterministic, in integers.
+//! Chooses the kitchen for an order: `choose_kitchen`. Pure, total and deterministic; uses only integers.
 //!
-//! Kitchens that can't take the order are left out, each with its reason. Of the others the one with the smallest cost is best: lateness
-//! against the promise first, then when the order would be with its client. Among those that are nearly as good, the one that was
-//! given the least lately, measured by what it can make, gets it; ties end on the id. Distances are measured outside (`place`).
+//! Kitchens that can't take the order are excluded, each with a reason. The others are compared by lateness, then by cost: the time until the
+//! order reaches the client, plus a penalty for degraded kitchens. If several kitchens are nearly as good as the best one, the order goes to
+//! the one that has recently received the smallest amount of work, relative to its throughput. Ties are broken by ID. The caller provides the
+//! travel times (`Directory::candidates`).
 
 use serde::{Deserialize, Serialize};
 
@@ -11,51 +12,51 @@ use brigade_protocol::{Id, Millis};
 
 use super::explain::{Exclusion, Explanation, Numbers, Other};
 
-/// Kitchens within so much of the best count as equal, in milliseconds …
+/// A kitchen is considered as good as the best one if its cost is at most this many milliseconds higher.
 const NEAR_MS: Millis = 30_000;
-/// … or within so much of its cost, in percent.
+/// Like `NEAR_MS`, but as a percentage of the best kitchen's cost. The larger of the two limits applies.
 const NEAR_PCT: u64 = 10;
-/// What a kitchen costs more while a stage is short of executors, in milliseconds: its quotes may not hold.
+/// Cost added to a kitchen if a stage lacks working devices, in milliseconds, because its quotes may be too optimistic.
 const DEGRADED_MS: Millis = 60_000;
-/// What a kitchen makes that says nothing about it, in thousandths of pizzas an hour.
+/// Assumed throughput of a kitchen that reports none, in thousandths of a pizza per hour.
 const RATE_UNKNOWN_MILLI: u64 = 60_000;
-/// How many kitchens the explanation names beside the chosen one.
+/// Maximum number of other kitchens in an explanation.
 const OTHERS_MAX: usize = 5;
 
-/// What is asked for.
+/// An order's requirements.
 #[derive(Clone, Debug)]
 pub struct Wanted<'a> {
     /// One recipe for each pizza.
     pub items: &'a [Id],
-    /// Ready within so many milliseconds from now.
+    /// Time until the order is due, in milliseconds from now.
     pub promise_ms: Millis,
-    /// How much later than promised an order may be taken, in milliseconds; none: any time.
+    /// Maximum delay beyond the promised time, in milliseconds. An order that would be later is rejected. None means no limit.
     pub late_ms_max: Option<Millis>,
-    /// The kitchen that has just given it back.
+    /// Kitchen that has just returned the order; it is excluded.
     pub returned_by: Option<&'a Id>,
 }
 
-/// How a kitchen stands towards new orders.
+/// Status of a kitchen, as seen by the backend.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum KitchenState {
-    /// It takes orders.
+    /// Accepts orders.
     Normal,
-    /// It takes orders; a stage is short.
+    /// Accepts orders, but some devices of a stage are not working.
     Degraded,
-    /// It finishes what it has.
+    /// Finishes its open orders and accepts no new ones.
     Draining,
-    /// A stage has no executor.
+    /// A stage has no working device.
     OutOfOrder,
-    /// The backend has not heard from it for a while.
+    /// Has not made contact for a while.
     Unreachable,
-    /// It has not reported yet.
+    /// Has not sent a report yet.
     #[default]
     Unknown,
 }
 
 impl KitchenState {
-    /// The word on the wire.
+    /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Normal => "NORMAL",
@@ -67,47 +68,43 @@ impl KitchenState {
         }
     }
 
-    /// What a report says.
+    /// Parses the state in a kitchen's report; Unknown if it is not recognized.
     pub fn reported(word: &str) -> Self {
         let all = [Self::Normal, Self::Degraded, Self::Draining, Self::OutOfOrder];
         all.into_iter().find(|state| state.as_str() == word).unwrap_or_default()
     }
 }
 
-/// A kitchen that may get it.
+/// A kitchen that may get the order.
 #[derive(Clone, Debug)]
 pub struct Candidate<'a> {
-    /// Its id.
     pub id: &'a Id,
-    /// How it stands.
     pub state: KitchenState,
-    /// What it reported last.
+    /// The kitchen's last report.
     pub report: &'a Report,
-    /// Pizzas that were given to it and are not in its report yet.
+    /// Number of assigned pizzas that the kitchen's report does not include yet.
     pub unreported_pizzas: u64,
-    /// Pizzas given to it lately; decays.
+    /// Number of recently assigned pizzas; decays over time.
     pub recent_pizzas: u64,
-    /// How far the way to the client is, in milliseconds of travel.
+    /// Travel time to the client, in milliseconds.
     pub travel_ms: Millis,
 }
 
-/// The kitchen that gets it, and why.
+/// The chosen kitchen and the reasons for the choice.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice {
-    /// The kitchen.
     pub kitchen: Id,
-    /// Why this one.
     pub why: Explanation,
 }
 
-/// Why no kitchen can take it.
+/// Why no kitchen can take the order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoKitchen {
-    /// None can at the moment; the reasons of some.
+    /// No kitchen can make the order at the moment. Contains the reasons for some of the kitchens.
     Now(Vec<Other>),
-    /// All would be too late.
+    /// Every kitchen would be too late.
     TooLate {
-        /// The earliest would be ready in so many milliseconds.
+        /// Earliest possible arrival at the client, in milliseconds from now.
         earliest_ms: Millis,
     },
 }
@@ -118,7 +115,7 @@ struct Scored<'a> {
     numbers: Numbers,
 }
 
-/// Chooses.
+/// Chooses the best kitchen for an order.
 pub fn choose_kitchen(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> Result<Choice, NoKitchen> {
     let mut scored = Vec::with_capacity(candidates.len());
     let mut excluded = Vec::new();
@@ -141,7 +138,7 @@ pub fn choose_kitchen(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> Resu
     Ok(Choice { kitchen: chosen.id.clone(), why: explain(chosen, &mut scored, excluded) })
 }
 
-/// What it would cost there, or why it can't be had there.
+/// Returns the estimates for this kitchen, or the reason why it is excluded.
 fn score(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Result<Numbers, Exclusion> {
     let penalty_ms = match candidate.state {
         KitchenState::Normal => 0,
@@ -152,7 +149,7 @@ fn score(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Result<Numbers, Excl
         KitchenState::Unknown => return Err(Exclusion::NotReported),
     };
     if wanted.returned_by == Some(candidate.id) {
-        return Err(Exclusion::GaveItBack);
+        return Err(Exclusion::Returned);
     }
     let mut slowest_ms = 0;
     for recipe in wanted.items {
@@ -177,7 +174,7 @@ fn is_near(one: &Numbers, best: &Numbers) -> bool {
 
 fn explain(chosen: Scored<'_>, scored: &mut [Scored<'_>], excluded: Vec<Other>) -> Explanation {
     let able = scored.len();
-    // Only the few that are named need to be in order.
+    // Only the kitchens in the explanation need to be sorted.
     let named = OTHERS_MAX.min(scored.len().saturating_sub(1));
     if named < scored.len() {
         scored.select_nth_unstable_by_key(named, |s| (s.numbers.late_ms, s.numbers.cost_ms, s.id));

@@ -1,4 +1,4 @@
-//! Tests of `choose_kitchen`.
+//! Tests for `choose_kitchen`.
 
 use brigade_protocol::exchange::QuoteMs;
 
@@ -39,7 +39,7 @@ fn choose(items: &[Id], candidates: &[Candidate<'_>]) -> Result<Choice, NoKitche
 }
 
 #[test]
-fn the_kitchen_that_is_ready_first_gets_it() {
+fn choose_kitchen_prefers_earliest_completion() {
     let pool = Pool::of(&[900_000, 600_000, 700_000]);
     let choice = choose(&[id("margherita")], &pool.candidates()).unwrap();
     assert_eq!(choice.kitchen, id("k0001"));
@@ -47,7 +47,7 @@ fn the_kitchen_that_is_ready_first_gets_it() {
 }
 
 #[test]
-fn what_was_given_and_not_reported_counts() {
+fn choose_kitchen_counts_unreported_pizzas() {
     let pool = Pool::of(&[600_000, 700_000]);
     let mut candidates = pool.candidates();
     candidates[0].unreported_pizzas = 5;
@@ -55,7 +55,7 @@ fn what_was_given_and_not_reported_counts() {
 }
 
 #[test]
-fn among_near_equals_the_one_that_got_least_is_next() {
+fn choose_kitchen_balances_load_if_estimates_are_nearly_equal() {
     let pool = Pool::of(&[600_000, 610_000]);
     let mut candidates = pool.candidates();
     candidates[0].recent_pizzas = 3;
@@ -65,17 +65,17 @@ fn among_near_equals_the_one_that_got_least_is_next() {
 }
 
 #[test]
-fn lateness_goes_before_everything() {
+fn choose_kitchen_prefers_punctual_delivery_to_low_load() {
     let pool = Pool::of(&[1_700_000, 1_900_000]);
     let mut candidates = pool.candidates();
-    // As a degraded kitchen it costs as much, but it keeps the promise.
+    // Despite its penalty and its load, this kitchen is chosen, because the other one would deliver late.
     candidates[0].state = KitchenState::Degraded;
     candidates[0].recent_pizzas = 100;
     assert_eq!(choose(&[id("margherita")], &candidates).unwrap().kitchen, id("k0000"));
 }
 
 #[test]
-fn the_nearer_kitchen_gets_it_when_both_are_as_quick() {
+fn choose_kitchen_prefers_nearer_kitchen_if_equally_fast() {
     let pool = Pool::of(&[600_000, 600_000]);
     let mut candidates = pool.candidates();
     candidates[0].travel_ms = 300_000;
@@ -83,27 +83,27 @@ fn the_nearer_kitchen_gets_it_when_both_are_as_quick() {
 }
 
 #[test]
-fn each_kitchen_that_can_not_take_it_has_its_reason() {
+fn choose_kitchen_gives_reason_for_each_exclusion() {
     let pool = Pool::of(&[1, 2, 3, 4, 5]);
     let mut candidates = pool.candidates();
     use KitchenState::*;
     for (candidate, state) in candidates.iter_mut().zip([Unreachable, OutOfOrder, Draining, Unknown, Normal]) {
         candidate.state = state;
     }
-    let Err(NoKitchen::Now(why)) = choose(&[id("calzone")], &candidates) else { panic!("somebody took it") };
+    let Err(NoKitchen::Now(why)) = choose(&[id("calzone")], &candidates) else { panic!("a kitchen was chosen") };
     let words: Vec<&str> = why.iter().map(|o| o.why_not.as_str()).collect();
     assert_eq!(words, ["unreachable", "out of order", "draining", "has not reported yet", "does not offer calzone"]);
 }
 
 #[test]
-fn a_pool_that_is_full_says_when_it_would_be_ready() {
+fn choose_kitchen_returns_earliest_time_if_all_are_late() {
     let pool = Pool::of(&[5_000_000, 4_000_000]);
     let refused = choose(&[id("margherita")], &pool.candidates());
     assert_eq!(refused, Err(NoKitchen::TooLate { earliest_ms: 4_000_000 }));
 }
 
 #[test]
-fn the_choice_does_not_depend_on_the_order_of_the_list() {
+fn choice_does_not_depend_on_sequence_of_candidates() {
     let pool = Pool::of(&[700_000, 600_000, 605_000, 600_000, 660_000]);
     let mut candidates = pool.candidates();
     let items = [id("margherita"), id("margherita")];

@@ -1,4 +1,4 @@
-//! The two files that say who is let into the embedded broker, and what he may do there. They are mosquitto's.
+//! The two files with the embedded broker's users and permissions, in mosquitto's format.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,33 +6,32 @@ use std::path::{Path, PathBuf};
 use super::rules::Rules;
 use crate::password;
 
-/// The files that say who may come in, and what he may do there.
+/// Paths of the files with users and permissions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Access {
-    /// Users and hashes of their keys: mosquitto's `password_file`.
+    /// Users and password hashes: mosquitto's `password_file`.
     pub password_file: PathBuf,
-    /// Rules: mosquitto's `acl_file`.
+    /// Permissions: mosquitto's `acl_file`.
     pub acl_file: PathBuf,
 }
 
 impl Access {
-    /// Whether both files can be used; Err says what is wrong.
+    /// Checks that both files are valid. The error contains the path and the reason.
     pub fn check(&self) -> Result<(), String> {
-        Known::read(self).map(drop)
+        AccessFiles::read(self).map(drop)
     }
 }
 
-/// What stands in the files.
+/// Content of the two files.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Known {
-    /// By user.
+pub(super) struct AccessFiles {
+    /// Password hashes by user name.
     pub(super) hashes: BTreeMap<String, String>,
-    /// Who may do what.
     pub(super) rules: Rules,
 }
 
-impl Known {
-    /// Err says which file is wrong, and where.
+impl AccessFiles {
+    /// Reads both files. The error contains the path, and the line number if a line is invalid.
     pub(super) fn read(access: &Access) -> Result<Self, String> {
         let text = |path: &Path| {
             std::fs::read_to_string(path).map_err(|error| format!("{} can't be read: {error}", path.display()))
@@ -44,13 +43,13 @@ impl Known {
     }
 }
 
-/// `name:$7$…`, one a line.
+/// Parses a password file. Each line has the form `name:$7$…`.
 fn hashes(text: &str) -> Result<BTreeMap<String, String>, String> {
     let mut hashes = BTreeMap::new();
     for (n, line) in text.lines().enumerate().filter(|(_, line)| !line.is_empty() && !line.starts_with('#')) {
         let hash = line.split_once(':').filter(|(_, hash)| password::is_hash(hash));
         let (user, hash) = hash.ok_or_else(|| {
-            format!("line {}: name:$7$rounds$salt$hash is wanted, as mosquitto_passwd and `brigade ctl devices enrol` write it", n + 1)
+            format!("line {}: expected name:$7$rounds$salt$hash, as written by mosquitto_passwd or `brigade ctl devices enrol`", n + 1)
         })?;
         hashes.insert(user.to_owned(), hash.to_owned());
     }

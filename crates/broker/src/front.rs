@@ -1,7 +1,8 @@
-//! TLS before the embedded broker: what comes in here goes on, in plain, to its port on loopback, which asks for the same keys.
+//! Accepts TLS connections for the embedded broker and forwards them, decrypted, to its loopback port. The broker
+//! checks passwords as usual.
 //!
-//! The library could do it itself, and would not do it well: it shakes hands with one caller after the other, so that one who says nothing keeps
-//! everybody out, and it takes up no renewed certificate.
+//! The MQTT library's own TLS support has two flaws. It performs one handshake at a time, so a client that sends
+//! nothing blocks all others. It also never reloads a renewed certificate.
 
 use std::io;
 use std::net::SocketAddr;
@@ -15,16 +16,16 @@ use tokio::time::{sleep, timeout};
 
 use brigade_net::tls::Acceptor;
 
-/// How long a caller may take to shake hands.
+/// Timeout for a TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(5);
 
-/// How long one side may go on once the other one has ended: what was said last is still carried.
-const LAST_WORDS: Duration = Duration::from_secs(2);
+/// How long one direction stays open after the other has closed, so that the last messages still arrive.
+const CLOSE_DELAY: Duration = Duration::from_secs(2);
 
-/// How many connections there are at once, also those that shake hands: each has its memory.
+/// Maximum number of connections, including those whose handshake is not complete. This limits memory use.
 const CONNECTIONS_MAX: usize = 2_048;
 
-/// Carries connections until it is dropped.
+/// Accepts and forwards connections until this future is dropped.
 pub(super) async fn serve(listener: TcpListener, acceptor: Acceptor, inside: SocketAddr) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
@@ -33,23 +34,23 @@ pub(super) async fn serve(listener: TcpListener, acceptor: Acceptor, inside: Soc
             Ok((stream, _)) => {
                 let acceptor = acceptor.clone();
                 tokio::spawn(async move {
-                    if let Err(error) = carry(stream, acceptor, inside).await {
+                    if let Err(error) = forward_connection(stream, acceptor, inside).await {
                         tracing::debug!(%error, "A connection to the embedded broker ended: {error}");
                     }
                     drop(place);
                 });
             }
-            // Out of file descriptors, or the caller is gone: the next one may be luckier.
+            // The process has run out of file descriptors, or the client has already disconnected. Try again after a short pause.
             Err(error) => {
-                tracing::warn!(%error, "A connection was not accepted: {error}");
+                tracing::warn!(%error, "The embedded broker could not accept a connection: {error}");
                 sleep(Duration::from_millis(50)).await;
             }
         }
     }
 }
 
-async fn carry(stream: TcpStream, acceptor: Acceptor, inside: SocketAddr) -> io::Result<()> {
-    // Nagle's delay would cost every message up to 40 ms.
+async fn forward_connection(stream: TcpStream, acceptor: Acceptor, inside: SocketAddr) -> io::Result<()> {
+    // Nagle's algorithm could delay each message by up to 40 ms.
     stream.set_nodelay(true)?;
     let outside = timeout(HANDSHAKE, acceptor.accept(stream)).await??;
     let inside = TcpStream::connect(inside).await?;
@@ -65,9 +66,10 @@ async fn carry(stream: TcpStream, acceptor: Acceptor, inside: SocketAddr) -> io:
         to_outside.shutdown().await.and(carried.map(drop))
     };
     tokio::pin!(inwards, outwards);
-    // A caller whose network is gone never ends by himself, so that nobody waits long for both; ending with the first would lose a goodbye.
+    // A client that has lost its network never closes its side, so the second direction has a time limit. Closing both
+    // at the same time would lose the last messages.
     tokio::select! {
-        ended = &mut inwards => timeout(LAST_WORDS, outwards).await.map_or(ended, |also| also),
-        ended = &mut outwards => timeout(LAST_WORDS, inwards).await.map_or(ended, |also| also),
+        ended = &mut inwards => timeout(CLOSE_DELAY, outwards).await.map_or(ended, |also| also),
+        ended = &mut outwards => timeout(CLOSE_DELAY, inwards).await.map_or(ended, |also| also),
     }
 }

@@ -1,10 +1,11 @@
-//! The embedded broker: MQTT 3.1.1 and 5 on one port. Open, for loopback: demo and tests. Closed (`Access`, and TLS by an `Identity`), for small sites.
+//! The embedded MQTT broker. It supports MQTT 3.1.1 and 5 on one port. With `Access` and a TLS `Identity`, it is suitable for small sites.
+//! Without `Access`, it accepts every client, so use this only for demos and tests on loopback.
 //!
-//! It runs on a thread and runtime of its own, so that a busy controller does not slow it down, and stops when told or
-//! dropped. Nothing that matters lives in it.
+//! The broker runs in its own thread and runtime, so that a busy controller does not slow it down. It stops when `stop` is called or when
+//! it is dropped. Its data does not need to survive a restart.
 
 mod access;
-mod doorman;
+mod access_control;
 mod front;
 pub mod password;
 mod rules;
@@ -24,47 +25,42 @@ use tokio::net::TcpListener;
 use brigade_net::tls::{Acceptor, Identity};
 
 pub use access::Access;
-use doorman::Doorman;
+use access_control::AccessControl;
 
-/// How long the broker may take to start or to stop.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// Timeout for starting the broker, and for stopping it.
+const START_STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Options of the embedded broker.
+/// Options for the embedded broker.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Where it listens; port 0 lets the system choose.
+    /// Address on which the broker listens. Port 0 lets the system choose a port.
     pub address: SocketAddr,
-    /// Where it keeps sessions and retained messages; None: in memory.
+    /// Directory for sessions and retained messages. If None, they are kept in memory.
     pub storage: Option<PathBuf>,
-    /// Who is let in, and what he may do there; None: everybody, everything.
+    /// Users and their permissions. If None, every client has access to all topics.
     pub access: Option<Access>,
-    /// What it shows to those who connect, as it is renewed by its owner; None: no TLS.
+    /// TLS certificate, which can be renewed while the broker is running. If None, TLS is off.
     pub identity: Option<Arc<Identity>>,
 }
 
 impl Options {
-    /// In memory, at this address, for everybody.
+    /// Returns options for a broker at this address that has no access control or TLS and keeps its data in memory.
     pub fn new(address: SocketAddr) -> Self {
         Self { address, storage: None, access: None, identity: None }
     }
 
-    /// In memory, on loopback, at a port that the system chooses.
+    /// Like `new`, for a loopback address with a port that the system chooses.
     pub fn loopback() -> Self {
         Self::new(SocketAddr::from(([127, 0, 0, 1], 0)))
     }
 }
 
-/// Why the broker does not run.
+/// An error from the embedded broker.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// It could not start.
+    /// The broker could not start.
     #[error("the embedded broker can't start at {address}: {why}")]
-    Start {
-        /// Where it should listen.
-        address: SocketAddr,
-        /// What went wrong.
-        why: String,
-    },
+    Start { address: SocketAddr, why: String },
 }
 
 /// A running broker. Dropping it stops it.
@@ -76,7 +72,7 @@ pub struct Broker {
 }
 
 impl Broker {
-    /// Starts a broker and waits until it accepts connections. Blocks for some milliseconds.
+    /// Starts a broker and waits until it accepts connections. Blocks for a few milliseconds.
     pub fn start(options: Options) -> Result<Self, Error> {
         let (started_sender, started) = channel();
         let (stopped_sender, stopped) = channel();
@@ -86,24 +82,26 @@ impl Broker {
         let thread = std::thread::Builder::new().name("mqtt-broker".to_owned());
         let spawned = thread.spawn(move || serve(&options, &started_sender, stopped_sender));
         spawned.map_err(|error| failed(error.to_string()))?;
-        match started.recv_timeout(PATIENCE) {
+        match started.recv_timeout(START_STOP_TIMEOUT) {
             Ok(Ok((address, shutdown))) => Ok(Self { address, scheme, shutdown: Some(shutdown), stopped }),
             Ok(Err(why)) => Err(failed(why)),
-            Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => Err(failed("no answer".to_owned())),
+            Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
+                Err(failed("its thread did not respond".to_owned()))
+            }
         }
     }
 
-    /// Where it listens.
+    /// Returns the address on which the broker listens.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Its address for clients, `mqtt://host:port` or `mqtts://host:port`.
+    /// Returns the URL for clients: `mqtt://host:port` or `mqtts://host:port`.
     pub fn url(&self) -> String {
         format!("{}://{}", self.scheme, self.address)
     }
 
-    /// Stops it, closes its connections, and frees the port. Blocks until it is done, 5 s at most.
+    /// Stops the broker, closes its connections and frees the port. Blocks until this is done, for up to 5 s.
     pub fn stop(mut self) {
         self.shut_down();
     }
@@ -111,7 +109,7 @@ impl Broker {
     fn shut_down(&mut self) {
         if let Some(shutdown) = self.shutdown.take() {
             shutdown.shutdown();
-            let _ = self.stopped.recv_timeout(PATIENCE);
+            let _ = self.stopped.recv_timeout(START_STOP_TIMEOUT);
         }
     }
 }
@@ -130,7 +128,7 @@ impl Drop for Broker {
 
 type Started = Result<(SocketAddr, BrokerShutdownHandle), String>;
 
-/// The broker's thread. `stopped` is dropped last, which tells that the port is free.
+/// Runs the broker's thread. `stopped` is dropped last, which signals that the port is free.
 fn serve(options: &Options, started: &Sender<Started>, stopped: Sender<()>) {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = match runtime {
@@ -142,11 +140,11 @@ fn serve(options: &Options, started: &Sender<Started>, stopped: Sender<()>) {
             let _ = started.send(Err(why));
         }
     });
-    runtime.shutdown_timeout(PATIENCE);
+    runtime.shutdown_timeout(START_STOP_TIMEOUT);
     drop(stopped);
 }
 
-/// Runs until it is shut down; Err where it could not start.
+/// Runs the broker until it is shut down. Returns an error if it could not start.
 async fn run(options: &Options, started: &Sender<Started>) -> Result<(), String> {
     let broker = MqttBroker::with_config(config(options)).await.map_err(|error| error.to_string())?;
     let mut broker = guarded(broker, options)?;
@@ -160,25 +158,25 @@ async fn run(options: &Options, started: &Sender<Started>) -> Result<(), String>
     let run = broker.run();
     tokio::pin!(run);
     tokio::select! {
-        ended = &mut run => return Err(ended.err().map_or("it ended at once".to_owned(), |error| error.to_string())),
+        ended = &mut run => return Err(ended.err().map_or("it stopped immediately".to_owned(), |error| error.to_string())),
         _ = ready.wait_for(|is_ready| *is_ready) => {}
     }
     let _ = started.send(Ok((address, shutdown)));
     if let Err(error) = run.await {
-        tracing::error!(%error, "The embedded broker has ended");
+        tracing::error!(%error, "The embedded broker failed");
     }
     Ok(())
 }
 
-/// With somebody at its door, where it is not for everybody.
+/// Adds authentication and access control to the broker if `options.access` is set.
 fn guarded(broker: MqttBroker, options: &Options) -> Result<MqttBroker, String> {
     let Some(access) = &options.access else { return Ok(broker) };
-    let doorman = Arc::new(Doorman::new(access.clone())?);
-    tokio::spawn(doorman.clone().follow(broker.router()));
-    Ok(broker.with_auth_provider(doorman))
+    let access_control = Arc::new(AccessControl::new(access.clone())?);
+    tokio::spawn(access_control.clone().follow(broker.router()));
+    Ok(broker.with_auth_provider(access_control))
 }
 
-/// TLS at this address, before the broker.
+/// Starts a TLS listener at `address` that forwards connections to the broker at `inside`.
 async fn spawn_front(address: SocketAddr, identity: Arc<Identity>, inside: SocketAddr) -> Result<SocketAddr, String> {
     let listener = TcpListener::bind(address).await.map_err(|error| error.to_string())?;
     let address = listener.local_addr().map_err(|error| error.to_string())?;
@@ -191,16 +189,16 @@ fn config(options: &Options) -> BrokerConfig {
         Some(path) => StorageConfig::new().with_backend(StorageBackend::File).with_base_dir(path.clone()),
         None => StorageConfig::new().with_backend(StorageBackend::Memory),
     };
-    // Behind TLS it listens where this machine alone reaches it.
+    // With TLS, `front` listens on the configured address, and the broker only on loopback.
     let address = options.identity.as_ref().map_or(options.address, |_| SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
     let mut config = BrokerConfig::new()
         .with_bind_address(address)
         .with_max_packet_size(256 * 1024)
         .with_storage(storage)
         .with_sys_topics_enabled(false);
-    // Until the doorman stands there, which is before it accepts anybody.
+    // `guarded` installs the access control before the broker accepts any connection.
     config.auth_config.allow_anonymous = true;
-    // On loopback, and behind TLS, all clients share one address: counting failures by address would lock everybody out.
+    // On loopback and behind `front`, all clients have the same address. A limit on failed logins per address could lock all of them out.
     config.auth_config.rate_limit = RateLimitConfig { enabled: false, ..RateLimitConfig::default() };
     config
 }

@@ -1,7 +1,8 @@
-//! Who may say and hear what: mosquitto's access rules, as far as `brigade ctl devices enrol` writes them.
+//! Permissions to publish and subscribe, in the subset of mosquitto's ACL format that `brigade ctl devices enrol` writes.
 //!
-//! Understood are `user NAME`, `topic [read|write|readwrite] TOPIC` below it, and `pattern …`, where `%u` is the user's name. Anything else is an error
-//! that names its line: a rule that was passed over could have been a prohibition. What no rule allows is forbidden.
+//! The supported lines are `user NAME`, `topic [read|write|readwrite] TOPIC` for the user above it, and `pattern …`, in which `%u` stands
+//! for the user's name. Any other line is an error, because an ignored rule could have been meant to deny access. Everything that is not
+//! explicitly allowed is forbidden.
 
 /// The rules of one file.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -11,7 +12,7 @@ pub struct Rules {
 
 #[derive(Debug, PartialEq, Eq)]
 struct Rule {
-    /// Whose; None: everybody's, with his name in the place of `%u`.
+    /// User to whom the rule applies. If None, it applies to all users, and `%u` in the topic stands for the user's name.
     user: Option<String>,
     reads: bool,
     writes: bool,
@@ -19,7 +20,7 @@ struct Rule {
 }
 
 impl Rules {
-    /// Reads the lines of a file; Err says which one is not understood.
+    /// Parses a rules file. An error starts with the number of the invalid line.
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut rules = Vec::new();
         let mut user = None;
@@ -30,26 +31,27 @@ impl Rules {
             match (word, rest) {
                 ("", _) => {}
                 (word, _) if word.starts_with('#') => {}
-                (_, "") => return wrong("something is missing"),
+                (_, "") => return wrong("the value is missing"),
                 ("user", name) => user = Some(name.to_owned()),
                 ("topic", _) if user.is_none() => {
-                    return wrong("a topic stands before any user: nobody is let in without a name");
+                    return wrong("a topic line needs a user line before it, because every client needs a name");
                 }
-                ("topic", rest) if rest.contains("%u") => return wrong("%u is for patterns"),
+                ("topic", rest) if rest.contains("%u") => return wrong("%u works only in pattern lines"),
                 ("topic", rest) => rules.push(rule(user.clone(), rest).map_err(|why| format!("line {n}: {why}"))?),
                 ("pattern", rest) => rules.push(rule(None, rest).map_err(|why| format!("line {n}: {why}"))?),
-                _ => return wrong("user, topic or pattern is wanted"),
+                _ => return wrong("expected user, topic or pattern"),
             }
         }
         Ok(Self { rules })
     }
 
-    /// Whether this user may say something on this topic.
+    /// Returns true if this user is allowed to publish to this topic.
     pub fn may_write(&self, user: &str, topic: &str) -> bool {
         self.of(user).any(|rule| rule.writes && covers(&rule.topic_of(user), topic))
     }
 
-    /// Whether this user may hear everything that this filter lets through: the broker asks when somebody subscribes, not at each message.
+    /// Returns true if this user is allowed to receive every message that this filter matches. The broker checks this when a client
+    /// subscribes, not for each message.
     pub fn may_read(&self, user: &str, filter: &str) -> bool {
         self.of(user).any(|rule| rule.reads && covers(&rule.topic_of(user), filter))
     }
@@ -68,7 +70,7 @@ impl Rule {
     }
 }
 
-/// `[read|write|readwrite] TOPIC`.
+/// Parses `[read|write|readwrite] TOPIC`.
 fn rule(user: Option<String>, text: &str) -> Result<Rule, String> {
     let (word, rest) = text.split_once(char::is_whitespace).unwrap_or(("", text));
     let (reads, writes, topic) = match word {
@@ -76,18 +78,18 @@ fn rule(user: Option<String>, text: &str) -> Result<Rule, String> {
         "write" => (false, true, rest),
         "readwrite" => (true, true, rest),
         "" => (true, true, text),
-        other => return Err(format!("{other:?} is none of read, write and readwrite")),
+        other => return Err(format!("{other:?} is not read, write or readwrite")),
     };
     let topic = topic.trim().to_owned();
     if topic.contains("%c") {
-        return Err("%c is not known: a client chooses that name itself".to_owned());
+        return Err("%c is not supported, because clients choose their client ID themselves".to_owned());
     }
     Ok(Rule { user, reads, writes, topic })
 }
 
-/// Whether whatever matches `inner` (a topic, or a filter) also matches the filter `outer`.
+/// Returns true if the filter `outer` matches everything that `inner` (a topic or a filter) matches.
 fn covers(outer: &str, inner: &str) -> bool {
-    // By the standard, wildcards in the first place do not match the broker's own topics.
+    // According to the MQTT standard, a wildcard at the beginning does not match topics that begin with `$`.
     if inner.starts_with('$') && outer.starts_with(['+', '#']) {
         return false;
     }
@@ -113,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn a_device_says_its_own_and_hears_its_own() {
+    fn device_is_restricted_to_its_own_topics() {
         let rules = Rules::parse(EXAMPLE).unwrap();
         for leaf in ["conn", "facts", "state", "hb", "obs"] {
             assert!(rules.may_write("robot1", &topic(&format!("robot1/{leaf}"))), "{leaf}");
@@ -134,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn controllers_alone_give_orders() {
+    fn only_controllers_are_allowed_to_publish_commands() {
         let rules = Rules::parse(EXAMPLE).unwrap();
         for leaf in ["cmd", "lease"] {
             assert!(rules.may_write("controller", &topic(&format!("robot1/{leaf}"))));
@@ -150,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_covers_what_lets_through_no_more() {
+    fn filter_covers_only_equal_or_narrower_filters() {
         for (outer, inner) in
             [("a/#", "a"), ("a/#", "a/b/#"), ("a/+", "a/b"), ("a/+", "a/+"), ("#", "a/+"), ("a/+/c", "a/b/c")]
         {
@@ -170,19 +172,19 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_is_not_understood_is_named_and_not_passed_over() {
+    fn parse_error_contains_line_number() {
         for (text, why) in [
-            ("# fine\n\ntopic read a", "line 3: a topic stands before any user"),
+            ("# fine\n\ntopic read a", "line 3: a topic line needs a user line"),
             ("user u\ntopic deny a", "line 2: \"deny\""),
             ("pattern read a/%c", "line 1: %c"),
             ("user u\ntopic read a/%u", "line 2: %u"),
-            ("users u", "line 1: user, topic or pattern"),
-            ("user", "line 1: something is missing"),
+            ("users u", "line 1: expected user, topic or pattern"),
+            ("user", "line 1: the value is missing"),
         ] {
             let error = Rules::parse(text).unwrap_err();
             assert!(error.starts_with(why), "{error}");
         }
-        assert!(Rules::parse("user u\ntopic a b/c").unwrap_err().contains("none of read"));
+        assert!(Rules::parse("user u\ntopic a b/c").unwrap_err().contains("not read, write"));
         assert!(Rules::parse("user u\ntopic a/b").unwrap().may_write("u", "a/b"));
     }
 }

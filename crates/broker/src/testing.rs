@@ -1,4 +1,4 @@
-//! For tests: a real mosquitto on a free port, and a broker of either make behind one name.
+//! Brokers for tests: mosquitto on a free port, and a common type for mosquitto and the embedded broker.
 
 use std::io::Write;
 use std::net::{SocketAddr, TcpStream};
@@ -9,10 +9,10 @@ use std::time::{Duration, Instant};
 use super::{Broker, Options};
 use brigade_net::loopback::Claim;
 
-/// Where Debian's package puts it, and where others may.
+/// Common paths of the mosquitto program. The Debian package uses the first one.
 const MOSQUITTO_PATHS: [&str; 3] = ["/usr/sbin/mosquitto", "/usr/local/sbin/mosquitto", "/usr/bin/mosquitto"];
 
-/// A running mosquitto of its own; dropping it ends that process.
+/// A running mosquitto process. Dropping it stops the process.
 #[derive(Debug)]
 pub struct Mosquitto {
     child: Child,
@@ -22,7 +22,7 @@ pub struct Mosquitto {
 }
 
 impl Mosquitto {
-    /// Starts one on a free port of loopback, in memory, anonymous. None where mosquitto is not installed.
+    /// Starts mosquitto on a free loopback port, without persistence and passwords. Returns None if it is not installed or does not start.
     pub fn start() -> Option<Self> {
         let program = MOSQUITTO_PATHS.into_iter().map(Path::new).find(|path| path.exists())?;
         Self::start_at(program, Claim::of(1).ok()?)
@@ -42,12 +42,12 @@ impl Mosquitto {
         wait_until_accepting(address).then_some(mosquitto)
     }
 
-    /// Its address for clients, `mqtt://host:port`.
+    /// Returns the URL for clients, `mqtt://host:port`.
     pub fn url(&self) -> String {
         format!("mqtt://{}", self.address)
     }
 
-    /// Where it listens.
+    /// Returns the address on which the broker listens.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
@@ -61,26 +61,27 @@ impl Drop for Mosquitto {
     }
 }
 
-/// A broker of either make.
+/// A broker of either kind.
 #[derive(Debug)]
 pub enum AnyBroker {
-    /// The embedded one.
+    /// The embedded broker.
     Embedded(Broker),
-    /// A real mosquitto.
+    /// A mosquitto process.
     Mosquitto(Mosquitto),
 }
 
 impl AnyBroker {
-    /// One of each; without mosquitto where it is not installed, unless BRIGADE_NEEDS_MOSQUITTO is set.
+    /// Starts one broker of each kind. If mosquitto does not start, it is omitted; if BRIGADE_NEEDS_MOSQUITTO is set, the function panics
+    /// instead.
     pub fn all() -> Vec<Self> {
         let mosquitto = Mosquitto::start();
         let is_needed = std::env::var_os("BRIGADE_NEEDS_MOSQUITTO").is_some();
-        assert!(mosquitto.is_some() || !is_needed, "mosquitto is needed and did not start");
-        let embedded = Broker::start(Options::loopback()).expect("loopback has free ports");
+        assert!(mosquitto.is_some() || !is_needed, "mosquitto is required, but did not start");
+        let embedded = Broker::start(Options::loopback()).expect("a broker can start on loopback");
         [Self::Embedded(embedded)].into_iter().chain(mosquitto.map(Self::Mosquitto)).collect()
     }
 
-    /// Its address for clients.
+    /// Returns the URL for clients.
     pub fn url(&self) -> String {
         match self {
             Self::Embedded(broker) => broker.url(),
@@ -88,7 +89,7 @@ impl AnyBroker {
         }
     }
 
-    /// Where it listens.
+    /// Returns the address on which the broker listens.
     pub fn address(&self) -> SocketAddr {
         match self {
             Self::Embedded(broker) => broker.address(),
@@ -96,7 +97,7 @@ impl AnyBroker {
         }
     }
 
-    /// What a failed assertion shows.
+    /// Returns the broker's name, for assertion messages.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Embedded(_) => "embedded",

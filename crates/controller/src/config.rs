@@ -1,7 +1,9 @@
-//! The configuration of a controller: a TOML file, then environment variables (`BRIGADE_NODE=2`, `BRIGADE_LOG__FORMAT=json`).
+//! A controller's configuration. It is read from a TOML file and from environment variables (`BRIGADE_NODE=2`,
+//! `BRIGADE_LOG__FORMAT=json`), which take precedence.
 //!
-//! An unknown key is an error that names the key: a misspelt setting must not be a silent default. Nothing here opens a port or a
-//! data directory; `Config::faults` says what contradicts itself. docs/CONFIGURATION.md explains every key.
+//! An unknown key causes an error, so that a misspelt setting is never silently ignored. This module opens neither
+//! ports nor the data directory. `Config::faults` finds invalid and contradictory settings.
+//! docs/reference/configuration.md explains every key.
 
 mod access;
 mod backend_link;
@@ -37,8 +39,10 @@ pub use check::INCARNATION_MAX;
 pub use embedded_access::EmbeddedAccess;
 pub use error::Error;
 
-/// Environment variables with our prefix that are no keys: for `brigade ctl`, and for tests.
-const NO_KEYS: [&str; 9] = [
+/// Environment variables with the prefix `BRIGADE_` that are not configuration keys. `brigade ctl` and the tests use
+/// them.
+const NON_CONFIG_KEYS: [&str; 10] = [
+    "actor",
     "api",
     "ca",
     "golden",
@@ -54,74 +58,79 @@ const NO_KEYS: [&str; 9] = [
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
-    /// The kitchen's name: part of every MQTT topic, and the name of the cluster.
+    /// The kitchen's name. It is also the name of the cluster, and part of every MQTT topic.
     pub kitchen: protocol::Id,
-    /// This node's number.
+    /// ID of this node. `nodes` must contain it.
     pub node: NodeId,
-    /// All nodes of the kitchen, this one included.
+    /// All nodes of the kitchen, including this one.
     pub nodes: Vec<NodeConfig>,
-    /// Where the node keeps its state.
+    /// Directory for the node's state.
     pub data_dir: PathBuf,
-    /// `mqtt://host:port` of every broker that devices may use.
+    /// URLs of all brokers that devices may use, such as `mqtt://host:port`.
     pub brokers: Vec<String>,
-    /// Where this node listens for replicas, if not at its own `peer` address.
+    /// Address on which this node listens for other replicas, if it differs from its `peer` address.
     #[serde(default)]
     pub listen_peer: Option<SocketAddr>,
-    /// Where this node listens for clients, if not at its own `api` address.
+    /// Address on which this node listens for clients, if it differs from its `api` address.
     #[serde(default)]
     pub listen_api: Option<SocketAddr>,
-    /// Runs a broker inside this process at this address. Without `embedded_broker_access` it is open: for loopback alone.
+    /// Address on which the embedded MQTT broker listens. None: there is no embedded broker. Without
+    /// `embedded_broker_access`, the broker accepts any client, so it must listen on loopback.
     #[serde(default)]
     pub embedded_broker: Option<SocketAddr>,
-    /// Closes the embedded broker; where there is `tls` it then speaks TLS.
+    /// Users of the embedded broker and their permissions. If `tls` is set too, the broker uses TLS.
     #[serde(default)]
     pub embedded_broker_access: Option<EmbeddedAccess>,
-    /// User and password at the brokers.
+    /// User name and password for the brokers.
     #[serde(default)]
     pub broker_user: Option<BrokerUser>,
-    /// Raised when devices obey another controller (after a restore, or a new cluster over old devices).
+    /// Upper bits of every epoch. Devices refuse epochs lower than the highest one that they have seen, so increase
+    /// this number after a restore, or when a new cluster takes over existing devices.
     #[serde(default = "one")]
     pub incarnation: u32,
-    /// The newest rules that this node goes by, to hold an upgrade back from what can't be undone; None: all that this program knows.
+    /// Newest rules version that this node may use. Set it to postpone the part of an upgrade that can't be undone.
+    /// None: the newest version that this program supports.
     #[serde(default)]
     pub rules_max: Option<u32>,
-    /// Where this node adds what it did to a history that is judged later, for tests; None: nowhere, at no cost.
+    /// File in which this node records its actions, for tests. None: nothing is recorded.
     #[serde(default)]
     pub history: Option<PathBuf>,
-    /// The main backend; None: the kitchen takes local orders only.
+    /// The main backend. None: the kitchen accepts only local orders.
     #[serde(default)]
     pub backend: Option<BackendConfig>,
-    /// Who may use the API.
+    /// Access control and rate limits for the API.
     #[serde(default)]
     pub access: AccessConfig,
-    /// Timing of the replicas.
+    /// Raft timing and log length.
     #[serde(default)]
     pub raft: RaftConfig,
-    /// The disk under `data_dir`.
+    /// Limits for the disk that contains `data_dir`.
     #[serde(default)]
     pub storage: StorageConfig,
-    /// Copies of the kitchen on a schedule; None: none.
+    /// Scheduled backups of the kitchen. None: no backups.
     #[serde(default)]
     pub backup: Option<backups::Options>,
-    /// Accepts connections from other replicas beyond loopback without TLS. Anyone who reaches the peer port can then take over the kitchen.
+    /// Allows replicas on other machines to connect without TLS. Anyone who can reach the peer port can then take over
+    /// the kitchen.
     #[serde(default)]
     pub peers_trust_network: bool,
-    /// Certificates; None: everything is plain, for loopback and for networks that others guard.
+    /// TLS certificates. None: TLS is not used, which is safe only on loopback and on networks that are protected by
+    /// other means.
     #[serde(default)]
     pub tls: Option<TlsConfig>,
-    /// No oven bakes longer than this, in milliseconds, while this node is in charge. No request can raise it.
+    /// Maximum baking time while this node is in charge, in milliseconds. API requests can't raise it.
     #[serde(default = "bake_ms_max")]
     pub bake_ms_max: Millis,
-    /// What a new kitchen starts with; later changes go through the API.
+    /// Menu for a new kitchen. Use the API to change it later.
     #[serde(default)]
     pub menu: MenuConfig,
-    /// What a new kitchen starts with; later changes go through the API.
+    /// Settings for a new kitchen. Use the API to change them later.
     #[serde(default)]
     pub settings: Settings,
-    /// Where each order's trace goes; None: nowhere, at no cost.
+    /// Destination for traces of orders. None: no traces are recorded.
     #[serde(default)]
     pub traces: Option<traces::Options>,
-    /// Logs.
+    /// Format and filter of the logs.
     #[serde(default)]
     pub log: telemetry::Options,
 }
@@ -130,30 +139,31 @@ pub struct Config {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
-    /// Its number: never given to another disk.
+    /// ID of the node. Never reuse it with another disk.
     pub id: NodeId,
-    /// `host:port` where other replicas reach it.
+    /// Address at which other replicas reach this node: `host:port`.
     pub peer: String,
-    /// `host:port` where clients reach it.
+    /// Address at which clients reach this node: `host:port`.
     pub api: String,
-    /// It votes and keeps the log, and is never in charge: for a third machine outside the kitchen.
+    /// True for a witness, which votes and keeps the log but is never in charge. Intended for a third machine outside
+    /// the kitchen.
     #[serde(default)]
     pub witness: bool,
 }
 
-/// Timing of the replicas, in milliseconds, and the length of their log, in entries.
+/// Raft timing, in milliseconds, and log length, in entries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RaftConfig {
-    /// Between two heartbeats of the leader.
+    /// Interval between the leader's heartbeats.
     pub heartbeat_ms: u64,
-    /// The shortest silence before an election.
+    /// Minimum time without a heartbeat before a node starts an election.
     pub election_min_ms: u64,
-    /// The longest.
+    /// Maximum time without a heartbeat before a node starts an election.
     pub election_max_ms: u64,
-    /// Log entries between two snapshots.
+    /// Number of log entries between two snapshots.
     pub snapshot_every: u64,
-    /// Log entries kept behind a snapshot.
+    /// Number of log entries to keep even though the latest snapshot contains them.
     pub log_keep: u64,
 }
 
@@ -164,11 +174,11 @@ impl Default for RaftConfig {
     }
 }
 
-/// The disk under the data directory.
+/// Limits for the disk that contains the data directory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct StorageConfig {
-    /// With less room than this, in MB (2^20 bytes), no new order is taken here.
+    /// Minimum free space, in MB (2^20 bytes). Below this limit, the node accepts no new orders.
     pub free_min_mb: u64,
 }
 
@@ -178,21 +188,22 @@ impl Default for StorageConfig {
     }
 }
 
-/// TLS for API, page, brokers and between replicas.
+/// TLS for the API, the web page, the brokers and the connections between replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TlsConfig {
-    /// This node's certificates, as `brigade certs issue` writes them.
+    /// Directory with this node's certificates, as created by `brigade certs issue`.
     pub dir: PathBuf,
 }
 
-/// What a new kitchen's menu is.
+/// Menu for a new kitchen.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct MenuConfig {
-    /// So many times as fast as the recipes say: for demos and tests. Scales device work and food deadlines, nothing else.
+    /// Factor by which device work and food deadlines are sped up, for demos and tests. For example, 20 makes them 20
+    /// times as fast as in the recipes. Nothing else is scaled.
     pub speed: u64,
-    /// Recipes; without any, the built-in menu.
+    /// Recipes. If empty, the built-in menu is used.
     pub recipes: Vec<Recipe>,
 }
 
@@ -211,45 +222,47 @@ fn one() -> u32 {
 }
 
 impl Config {
-    /// Reads a file and the environment, and checks the whole.
+    /// Reads the configuration from a file and the environment, and checks it.
     pub fn load(path: &Path) -> Result<Self, Error> {
         let config = Self::read(path)?;
         config.check()?;
         Ok(config)
     }
 
-    /// Reads a file and the environment. The parts are understood, and not checked against each other.
+    /// Reads the configuration from a file and the environment, without running `check`.
     pub fn read(path: &Path) -> Result<Self, Error> {
         let text = std::fs::read_to_string(path).map_err(|source| Error::File { path: path.to_owned(), source })?;
         Self::parse(path, &text)
     }
 
-    /// Understands the text of a file, and the environment. The path is named in errors only.
+    /// Parses the text of a configuration file and applies the environment variables. `path` is used only in error
+    /// messages.
     pub fn parse(path: &Path, text: &str) -> Result<Self, Error> {
         toml::from_str::<toml::Table>(text).map_err(|why| error::syntax(path, text, &why))?;
-        // BRIGADE_BACKEND_LEASE_MS is a key of the main backend; BRIGADE_BACKEND__URL would be one of ours.
-        let environment = Env::prefixed("BRIGADE_").split("__").ignore(&NO_KEYS);
+        // Variables such as BRIGADE_BACKEND_LEASE_MS configure the main backend. The variables for this configuration
+        // have two underscores, as in BRIGADE_BACKEND__URLS.
+        let environment = Env::prefixed("BRIGADE_").split("__").ignore(&NON_CONFIG_KEYS);
         let environment = environment.filter(|key| !key.as_str().to_ascii_lowercase().starts_with("backend_"));
         let figment = Figment::from(Toml::string(text)).merge(environment);
         figment.extract().map_err(|why: figment::Error| error::form(path, &why))
     }
 
-    /// The first thing that contradicts itself.
+    /// Returns the first error in the configuration, if there is one.
     pub fn check(&self) -> Result<(), Error> {
         self.faults().into_iter().next().map_or(Ok(()), Err)
     }
 
-    /// All that contradicts itself.
+    /// Returns all errors in the configuration: invalid values, and settings that contradict each other.
     pub fn faults(&self) -> Vec<Error> {
         check::faults(self)
     }
 
-    /// What is no fault, and worth a second look before a site goes live.
+    /// Returns notes on valid settings that should be reviewed before a site goes live.
     pub fn notes(&self) -> Vec<String> {
         check::notes(self)
     }
 
-    /// Returns settings that an attacker in the network could exploit.
+    /// Returns notes on settings that an attacker on the network could exploit.
     pub fn unsafe_notes(&self) -> Vec<String> {
         check::unsafe_notes(self)
     }
@@ -258,19 +271,18 @@ impl Config {
         self.nodes.iter().find(|n| n.id == self.node).ok_or(Error::UnknownNode { node: self.node })
     }
 
-    /// Where this node listens: for replicas, and for clients.
+    /// Returns the addresses on which this node listens for other replicas and for clients.
     pub fn listen_addresses(&self) -> Result<(SocketAddr, SocketAddr), Error> {
         let own = self.own()?;
         let peer = check::listen(self.node, &own.peer, self.listen_peer, "peer")?;
         Ok((peer, check::listen(self.node, &own.api, self.listen_api, "api")?))
     }
 
-    /// Who may use the API, and how often.
+    /// Returns the options for access to the API. Fails if the token file can't be used.
     pub fn access_options(&self) -> Result<http::access::Options, Error> {
         self.access.options(&self.data_dir).map_err(Error::Value)
     }
 
-    /// The replica's options.
     pub fn raft_options(&self) -> raft::Options {
         let peer = |n: &NodeConfig| (n.id, raft::Peer { peer: n.peer.clone(), api: n.api.clone() });
         let peers: BTreeMap<NodeId, raft::Peer> = self.nodes.iter().map(peer).collect();
@@ -287,14 +299,14 @@ impl Config {
         }
     }
 
-    /// The embedded broker's options, if there is one. `identity` is what this node shows; an open broker is for loopback, and shows nothing.
+    /// Returns the options for the embedded broker, if this node runs one. `identity` is this node's certificate. A
+    /// broker without access control does not use the certificate, because it listens only on loopback.
     pub fn broker_options(&self, identity: Option<Arc<Identity>>) -> Option<broker::Options> {
         let access = self.embedded_broker_access.as_ref().map(EmbeddedAccess::access);
         let identity = identity.filter(|_| access.is_some());
         self.embedded_broker.map(|address| broker::Options { access, identity, ..broker::Options::new(address) })
     }
 
-    /// The tenure's options.
     pub fn leader_options(&self) -> leader::Options {
         let menu = if self.menu.recipes.is_empty() { built_in_menu() } else { self.menu.recipes.clone() };
         leader::Options {
@@ -326,7 +338,7 @@ mod tests {
         nodes = [{ id = 1, peer = "127.0.0.1:7001", api = "127.0.0.1:7401" }]
     "#;
 
-    fn write_and<T>(text: &str, then: impl FnOnce(&Path) -> T) -> T {
+    fn with_config_file<T>(text: &str, then: impl FnOnce(&Path) -> T) -> T {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("node.toml");
         std::fs::write(&path, text).unwrap();
@@ -334,18 +346,18 @@ mod tests {
     }
 
     fn read(text: &str) -> Result<Config, Error> {
-        write_and(text, Config::load)
+        with_config_file(text, Config::load)
     }
 
     #[test]
-    fn a_small_file_is_enough() {
+    fn minimal_file_uses_defaults() {
         let config = read(GOOD).unwrap();
         assert_eq!(config.raft, RaftConfig::default());
         assert_eq!(config.leader_options().menu.len(), built_in_menu().len());
     }
 
     #[test]
-    fn an_unknown_key_is_named() {
+    fn error_contains_unknown_key() {
         let error = read(&format!("{GOOD}\nheartbeat = 5")).unwrap_err().to_string();
         assert!(error.contains("heartbeat"), "{error}");
         let error = read(&format!("{GOOD}\n[raft]\nheart_ms = 5")).unwrap_err().to_string();
@@ -353,37 +365,37 @@ mod tests {
     }
 
     #[test]
-    fn two_nodes_of_one_id_are_refused() {
+    fn duplicate_node_id_is_rejected() {
         let twice =
             GOOD.replace("nodes = [", r#"nodes = [{ id = 1, peer = "127.0.0.1:7002", api = "127.0.0.1:7402" }, "#);
         assert!(matches!(read(&twice), Err(Error::SameId { id: 1 })));
     }
 
     #[test]
-    fn a_node_outside_the_list_is_refused() {
+    fn node_missing_from_list_is_rejected() {
         assert!(matches!(read(&GOOD.replace("node = 1", "node = 4")), Err(Error::UnknownNode { node: 4 })));
     }
 
     #[test]
-    fn every_fault_is_one_sentence_that_names_the_key() {
+    fn each_error_message_is_one_line_and_contains_key() {
         let text = GOOD.replace("mqtt://127.0.0.1:1883", "mqtt://x:yz").replace("7401", "7001");
         let text = format!("{text}\nincarnation = 9000\n[log]\nfilter = \"=,=\"\n[settings]\nlease_ms = 0");
-        let config = write_and(&text, |path| Config::read(path).unwrap());
+        let config = with_config_file(&text, |path| Config::read(path).unwrap());
         let faults: Vec<String> = config.faults().iter().map(ToString::to_string).collect();
-        for word in ["brokers, number 1", "named twice", "incarnation", "log.filter", "lease_ms"] {
+        for word in ["entry 1 in brokers", "used twice", "incarnation", "log.filter", "lease_ms"] {
             assert!(faults.iter().any(|fault| fault.contains(word)), "{word} in {faults:#?}");
         }
         assert!(faults.iter().all(|fault| !fault.contains('\n')), "{faults:#?}");
     }
 
     #[test]
-    fn text_that_is_no_toml_is_shown_with_its_place() {
+    fn syntax_error_contains_line_and_column() {
         let error = read(&format!("{GOOD}\nnot toml [")).unwrap_err().to_string();
         assert!(error.contains("line 8, column") && !error.contains('\n'), "{error}");
     }
 
     #[test]
-    fn a_key_of_another_type_and_a_missing_one_are_named() {
+    fn error_contains_key_that_is_missing_or_has_wrong_type() {
         let error = read(&GOOD.replace("node = 1", "node = \"one\"")).unwrap_err().to_string();
         assert!(error.contains("\"node\" is string \"one\""), "{error}");
         let error = read(&GOOD.replace("node = 1", "")).unwrap_err().to_string();
@@ -393,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn timing_that_can_not_elect_is_refused() {
+    fn heartbeat_interval_above_half_of_election_timeout_is_rejected() {
         let error = read(&format!("{GOOD}\n[raft]\nheartbeat_ms = 200")).unwrap_err().to_string();
         assert!(error.contains("election_min_ms"), "{error}");
     }

@@ -1,11 +1,12 @@
-//! A node of a kitchen. `leader` does what the node in charge does, `http` is the API, `config` reads the file, `node` starts it all.
+//! One controller node of a kitchen. `leader` does the work of the node in charge, `http` is the API, `config` reads
+//! the configuration, and `node` starts and stops all parts.
 
 pub mod config;
 pub mod http;
 pub mod leader;
 pub mod node;
 
-/// How the tests of decoders bend what was valid; shared with tests/decoders.
+/// Mutates valid input for the decoder tests. Shared with tests/decoders.
 #[cfg(test)]
 #[path = "../../../tests/support/mutation.rs"]
 mod mutation;

@@ -1,7 +1,8 @@
-//! One controller process: puts the parts together, and takes them apart in the right order.
+//! Runs one controller process: starts all parts, and stops them in the right order.
 //!
-//! Nothing of the kitchen is decided here. Start: broker, replica, peers' server, API, leader. Stop: leader first (it hands
-//! over while the replica still runs), then the servers, the replica, the broker.
+//! This module makes no decisions about the kitchen. It starts the broker, the replica, the server for other replicas,
+//! the API and the leader, in this order. The leader task stops first, because it must hand over leadership while the
+//! replica is still running. The servers, the replica and the broker stop after it.
 
 pub mod backups;
 mod chronicle;
@@ -24,7 +25,7 @@ use tracing::{error, info, warn};
 
 use crate::config::{BackendConfig, Config, Mode};
 use crate::http;
-use crate::leader::{self, Witness};
+use crate::leader::{self, HeartbeatRecorder};
 use brigade_broker::{Broker, Options as BrokerOptions};
 use brigade_net::tls::{self, Acceptor, Dialer};
 use brigade_replica::{self as raft, RaftNode};
@@ -33,10 +34,10 @@ use brigade_web::{Limits, serve_with};
 
 use chronicle::Chronicle;
 
-/// How long the servers have to finish what they are answering.
+/// Maximum time to wait for the background tasks to end.
 const SERVICES_END: Duration = Duration::from_secs(2);
 
-/// Runs one controller until `stop`, or until its storage can't be trusted any more.
+/// Runs one controller until `stop` is cancelled, or until its storage can no longer be trusted.
 pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let (_, api_address) = config.listen_addresses()?;
     let access = config.access_options()?;
@@ -47,15 +48,15 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let (acceptor, peers_acceptor) = tls.as_ref().map(|tls| (tls.acceptor.clone(), tls.peers_acceptor.clone())).unzip();
 
     let mut services = Services::default();
-    let witness = Arc::new(Witness::default());
+    let recorder = Arc::new(HeartbeatRecorder::default());
     let status = Arc::new(watch::Sender::new(leader::Status { node: config.node, ..leader::Status::default() }));
     let recording = chronicle.map(|chronicle| services.spawn(chronicle.follow(status.subscribe())));
-    services.spawn(serve_peers(peers, node.clone(), witness.clone(), peers_acceptor, services.stop.clone()));
+    services.spawn(serve_peers(peers, node.clone(), recorder.clone(), peers_acceptor, services.stop.clone()));
     if let Some(tls) = tls {
         services.spawn(tls::follow(vec![tls.public, tls.peer], services.stop.clone()));
     }
     node.bootstrap().await?;
-    let (wish, wishes) = mpsc::channel(4);
+    let (wish, requests) = mpsc::channel(4);
     let sources = http::Sources {
         node: node.clone(),
         wish,
@@ -66,12 +67,12 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
         },
         dialer: dialer.clone(),
         access: access.clone(),
-        polled: config.backend.as_ref().filter(|b| b.mode == Mode::Poll).map(BackendConfig::terms),
+        polled: config.backend.as_ref().filter(|b| b.mode == Mode::Poll).map(BackendConfig::change_limits),
         more_metrics: Some(Arc::new(telemetry::record())),
         stop: services.stop.clone(),
     };
     services.spawn(serve_api(api, sources, acceptor));
-    services.spawn(http::access::found(node.clone(), access, services.stop.clone()));
+    services.spawn(http::access::ensure_admin_token(node.clone(), access, services.stop.clone()));
     if let Some(traces) = config.traces.clone() {
         services.spawn(traces::follow(node.clone(), config.kitchen.to_string(), traces, services.stop.clone()));
     }
@@ -79,16 +80,16 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
         services.spawn(backups::run(node.clone(), backup, services.stop.clone()));
     }
     let options = leader::Options { broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
-    let leading = tokio::spawn(leader::run(Arc::new(options), node.clone(), witness, status, wishes, stop.clone()));
-    info!("Node {} of kitchen {} listens at {api_address}", config.node, config.kitchen);
+    let leading = tokio::spawn(leader::run(Arc::new(options), node.clone(), recorder, status, requests, stop.clone()));
+    info!("Node {} of kitchen {} is listening on {api_address}", config.node, config.kitchen);
 
     let fatal = wait_for_end(&node, &stop).await;
     if fatal.is_some() {
         leading.abort();
     }
-    // The leader sees `stop` too: it hands over while this replica still runs.
+    // The leader task also reacts to `stop`, and hands over leadership while this replica is still running.
     let _ = leading.await;
-    // From now on nobody changes the status that it records.
+    // The status no longer changes, so there is nothing left to record.
     recording.inspect(AbortHandle::abort);
     services.end().await;
     node.shutdown().await;
@@ -98,7 +99,7 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     fatal.map_or(Ok(()), |why| Err(Stopped(why).into()))
 }
 
-/// What a controller opens first. All of it can fail because of the configuration or the machine.
+/// Resources that a controller opens first. Opening any of them can fail because of the configuration or the machine.
 struct Opened {
     tls: Option<tls::Node>,
     broker: Option<Broker>,
@@ -116,7 +117,7 @@ async fn open(config: &Config) -> Result<Opened> {
     let peers = bind(peer_address, "other replicas", "peer or listen_peer").await?;
     let api = bind(api_address, "clients", "api or listen_api").await?;
     let chronicle = config.history.as_deref().map(|path| Chronicle::open(path, config.node)).transpose();
-    let chronicle = chronicle.context("the file named by `history` can't be written")?;
+    let chronicle = chronicle.context("the file in the setting `history` can't be written")?;
     let observer = chronicle.clone().map(|chronicle| Arc::new(chronicle) as Arc<dyn raft::Observer>);
     let (dialer, _) = dialers(tls.as_ref());
     let node = RaftNode::start(raft::Options { observer, dialer, ..config.raft_options() }).await;
@@ -124,12 +125,12 @@ async fn open(config: &Config) -> Result<Opened> {
     Ok(Opened { tls, broker, peers, api, chronicle, node })
 }
 
-/// How this node connects to other replicas, and to everything else.
+/// Returns two sets of TLS settings: one for connections between replicas, and one for all other connections.
 fn dialers(tls: Option<&tls::Node>) -> (Dialer, Dialer) {
     tls.map(|tls| (tls.peers.clone(), tls.dialer.clone())).unwrap_or_default()
 }
 
-/// The background tasks of the process, except for the leader.
+/// All background tasks of the process except the leader task.
 #[derive(Default)]
 struct Services {
     tasks: JoinSet<()>,
@@ -150,26 +151,28 @@ impl Services {
     }
 }
 
-/// The exit code that tells an operator, and systemd, what kind of failure it was: 70 when the storage can't be trusted or is another
-/// node's, so that nobody starts it again and again; 1 for what may pass, such as a port in use, a full disk, or too many open files.
+/// Returns the exit code, which tells operators and systemd what kind of failure occurred. 70 means that the storage
+/// can't be trusted or belongs to another node, so a restart would not help. 1 means that the failure may be temporary,
+/// such as a port in use, a full disk or too many open files.
 pub fn exit_code(error: &anyhow::Error) -> u8 {
     let lacks = |cause: &(dyn std::error::Error + 'static)| {
         matches!(cause.downcast_ref(), Some(raft::Error::Lacks { .. }))
-            || raft::Lack::in_text(&cause.to_string()).is_some()
+            || raft::MissingResource::find_in_text(&cause.to_string()).is_some()
     };
-    let is_of_storage = error.chain().any(|cause| cause.is::<raft::Error>() || cause.is::<Stopped>());
-    if is_of_storage && !error.chain().any(lacks) { raft::EXIT_CODE as u8 } else { 1 }
+    let is_storage_error = error.chain().any(|cause| cause.is::<raft::Error>() || cause.is::<Stopped>());
+    if is_storage_error && !error.chain().any(lacks) { raft::EXIT_CODE as u8 } else { 1 }
 }
 
 /// The replica stopped itself.
 #[derive(Debug, thiserror::Error)]
-#[error("this replica stopped, so that nothing false is kept: {0}")]
+#[error("this replica stopped to protect its data: {0}")]
 struct Stopped(Arc<str>);
 
-/// Holds the data directory for this process: two of them would write one log. The system lets go when the process ends, however it ends.
+/// Locks the data directory, so that no other process can write to the same log. The system releases the lock when the
+/// process ends, even after a crash.
 pub fn claim(data_dir: &Path) -> Result<File> {
     let unusable =
-        || format!("data_dir {} can't be used: choose another, or give this user the right", data_dir.display());
+        || format!("data_dir {} can't be used: choose another, or give this user access to it", data_dir.display());
     std::fs::create_dir_all(data_dir).with_context(unusable)?;
     let own = File::open(data_dir).with_context(unusable)?;
     if let Err(TryLockError::WouldBlock) = own.try_lock() {
@@ -178,12 +181,12 @@ pub fn claim(data_dir: &Path) -> Result<File> {
             data_dir.display()
         );
     }
-    // Where a file system knows no such lock, RocksDB's own remains.
+    // On file systems that do not support these locks, only RocksDB's own lock protects the directory.
     Ok(own)
 }
 
-/// Starts an embedded broker; `key` is where its address was named. The broker's own error is many lines long: whether the port is free is
-/// asked first.
+/// Starts an embedded broker. `key` is the name of the setting that contains the broker's address. The port is tested
+/// first, because the broker's own error message for a port in use is many lines long.
 pub fn start_broker(options: BrokerOptions, key: &str) -> Result<Broker> {
     let address = options.address;
     drop(std::net::TcpListener::bind(address).map_err(|error| unbound(address, "devices", key, &error))?);
@@ -201,21 +204,21 @@ fn unbound(address: SocketAddr, whom: &str, key: &str, error: &std::io::Error) -
         std::io::ErrorKind::PermissionDenied => format!("use a port above 1023 in {key}"),
         _ => format!("correct {key}"),
     };
-    anyhow!("can't listen for {whom} at {address}: {error}; {hint}")
+    anyhow!("can't listen for {whom} on {address}: {error}; {hint}")
 }
 
 async fn serve_peers(
     listener: TcpListener,
     node: RaftNode,
-    witness: Arc<Witness>,
+    recorder: Arc<HeartbeatRecorder>,
     acceptor: Option<Acceptor>,
     stop: CancellationToken,
 ) {
     let replica = node.clone();
-    let testimony = get(move || std::future::ready(Json(witness.testimony().signed(&replica))));
-    let router = raft::server::router(node, stop.clone()).merge(Router::new().route("/witness", testimony));
+    let report = get(move || std::future::ready(Json(recorder.report().with_node_state(&replica))));
+    let router = raft::server::router(node, stop.clone()).merge(Router::new().route("/witness", report));
     if let Err(error) = serve_with(listener, router, Limits::for_peers(), acceptor, stop).await {
-        error!(%error, "The server for other replicas ended");
+        error!(%error, "The server for other replicas failed");
     }
 }
 
@@ -223,11 +226,12 @@ async fn serve_api(listener: TcpListener, sources: http::Sources, acceptor: Opti
     let limits = http::Limits { connections_max: http::CONNECTIONS_MAX, ..http::Limits::default() };
     let stop = sources.stop.clone();
     if let Err(error) = http::serve_with(listener, http::Api::router(sources), limits, acceptor, stop).await {
-        error!(%error, "The API's server ended");
+        error!(%error, "The API server failed");
     }
 }
 
-/// Returns at `stop` (None), or with the reason when the replica must not go on.
+/// Waits until `stop` is cancelled or the replica has a fatal error. Returns the error, or None if `stop` was
+/// cancelled.
 async fn wait_for_end(node: &RaftNode, stop: &CancellationToken) -> Option<Arc<str>> {
     let mut fatal = node.watch_fatal();
     tokio::select! {
@@ -241,12 +245,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_may_pass_ends_with_1_and_storage_that_cannot_be_trusted_with_70() {
+    fn exit_code_is_70_only_if_storage_cannot_be_trusted() {
         let stopped = |why: &str| anyhow::Error::from(Stopped(why.into()));
-        for passes in ["No space left on device", "Too many open files (os error 24)", "Cannot allocate memory"] {
-            assert_eq!(exit_code(&stopped(&format!("sync of the log: {passes}"))), 1, "{passes}");
+        for temporary in ["No space left on device", "Too many open files (os error 24)", "Cannot allocate memory"] {
+            assert_eq!(exit_code(&stopped(&format!("sync of the log: {temporary}"))), 1, "{temporary}");
         }
-        let lack = raft::Error::Lacks { path: "/data".into(), lack: raft::Lack::Files };
+        let lack = raft::Error::Lacks { path: "/data".into(), lack: raft::MissingResource::Files };
         assert_eq!(exit_code(&anyhow::Error::from(lack).context("replica")), 1);
         assert_eq!(exit_code(&stopped("sync of the log: Input/output error")), 70);
         assert_eq!(exit_code(&anyhow!("a port is in use")), 1);

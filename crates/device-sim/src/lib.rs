@@ -1,5 +1,5 @@
-//! Devices without hardware: `sim` has simulated ones on a shared physical world, `line` runs a whole kitchen of them, and `human` is a
-//! person with a tablet.
+//! Devices without hardware: `sim` simulates devices in a shared physical world, `line` runs a whole kitchen of simulated devices, and `human`
+//! lets a person with a tablet do the work of a device.
 
 pub mod human;
 pub mod line;

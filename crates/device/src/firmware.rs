@@ -1,78 +1,81 @@
-//! What a firmware author implements: `Device`. The session decides what may move; the device moves, and says what happened.
+//! `Device`, the trait that firmware authors implement. The session decides when each task may start. The device carries out the tasks and
+//! reports the results.
 
 use serde_json::{Map, Value};
 
 use super::session::{Notice, Session};
 use brigade_protocol::{Attempt, Condition, Facts, Fault, Hold, Lane, Millis, Mode, Observation, TaskStart};
 
-/// A machine, as the session sees it. No method may block.
+/// A machine, as seen by the session. No method may block.
 pub trait Device: Send {
-    /// Who it is and what it can do.
+    /// Returns the device's identity and capabilities.
     fn facts(&self) -> Facts;
 
-    /// How it is now: sensors, switches, what is on it.
+    /// Returns the current status: sensors, switches, and the pizzas on the device.
     fn status(&mut self, now: Millis) -> Status;
 
-    /// Start this task now. The session has checked that it may; the device answers with happenings.
+    /// Starts this task immediately. The session has already checked that the task may start. `poll` must then report the progress and the
+    /// result.
     fn start(&mut self, now: Millis, task: &TaskStart);
 
-    /// Stop this task safely. The device answers with `End::Cancelled`, or with another end where it was already there.
+    /// Stops this task safely. `poll` must then report `End::Cancelled`, or another result if the task had already ended.
     fn stop(&mut self, now: Millis, attempt: &Attempt);
 
-    /// Pause what can be paused, or go on. Heat is never paused.
+    /// Pauses all work that can be paused if `held` is true, and resumes it if `held` is false. Ovens keep heating.
     fn hold(&mut self, now: Millis, held: bool);
 
-    /// Oven: what lies in this slot lies there too long. Heat off, or eject it to the warm shelf.
+    /// For ovens: called when a pizza has been in this slot for too long. Switch the heat off, or eject the pizza to the warm shelf.
     fn on_overdue(&mut self, now: Millis, lane: Lane);
 
-    /// Oven: switch off the heat of this slot at once. The session has already ended a bake that ran there.
+    /// For ovens: switches off the heat of this slot immediately. The session has already ended any bake there.
     fn heat_off(&mut self, now: Millis, lane: Lane) {
         self.on_overdue(now, lane);
     }
 
-    /// Test yourself. Called only while no task is active.
+    /// Runs a self-test. Called only while no task is active.
     fn selftest(&mut self, now: Millis) {
         let _ = now;
     }
 
-    /// What happened since the last call.
-    fn poll(&mut self, now: Millis) -> Vec<Happening>;
+    /// Returns all events since the last call.
+    fn poll(&mut self, now: Millis) -> Vec<DeviceEvent>;
 
-    /// When `poll` should be called again, if the device knows; otherwise it is called every 20 ms.
+    /// Returns the time at which `poll` should next be called, if the device knows it. `poll` is called at least every 20 ms.
     fn next_poll(&self, now: Millis) -> Option<Millis> {
         let _ = now;
         None
     }
 
-    /// For records and displays: what the session did with instructions.
-    fn notice(&mut self, now: Millis, notice: &Notice) {
+    /// Called for each decision of the session about an instruction or a task, so that it can be logged or displayed.
+    fn on_notice(&mut self, now: Millis, notice: &Notice) {
         let _ = (now, notice);
     }
 
-    /// For displays: the session, after each step. A person sees at his tablet what he is asked.
-    fn look(&mut self, now: Millis, session: &Session) {
+    /// Called after each step of the session, for displays such as the tablet of a person who does a robot's work.
+    fn on_step(&mut self, now: Millis, session: &Session) {
         let _ = (now, session);
     }
 }
 
-/// How a device is at this moment.
+/// Current status of a device.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Status {
-    /// Who may move it.
+    /// Operating mode: whether the controller or a person controls the device.
     pub mode: Mode,
-    /// STOPPED, ABORTED or SUSPENDED where it is so; None: the session tells from its tasks.
+    /// STOPPED, ABORTED or SUSPENDED, if one of them applies. If None, the session derives the condition from its tasks.
     pub condition: Option<Condition>,
-    /// True while an emergency stop is pressed or not reset.
+    /// True while an emergency stop is pressed or has not been reset.
     pub estop: bool,
-    /// False while it takes nothing new (cleaning, refilling): refused as REJECTED_BUSY.
+    /// False while the device accepts no new tasks, for example during cleaning. New tasks are then refused with REJECTED_BUSY.
     pub accepts: bool,
-    /// What is physically on it. An oven's sensor may leave `pizza` open: the session knows it from the bake.
+    /// Pizzas that are physically on the device. An oven may leave `pizza` empty, because the session knows the pizza from the bake task.
     pub holds: Vec<Hold>,
-    /// Present errors of the machine.
+    /// Current errors of the machine.
     pub errors: Vec<Fault>,
-    /// Measurements.
+    /// Measurements, for display.
     pub telem: Option<Map<String, Value>>,
-    /// None: what a lease names starts at once. Otherwise it waits until it is among these: a person has said that he begins it.
+    /// Tasks that may start now. Used if a person does a robot's work and chooses which task to start. If None, every task that a lease
+    /// lists may start.
     pub begins: Option<Vec<Attempt>>,
 }
 
@@ -83,44 +86,38 @@ impl Default for Status {
     }
 }
 
-/// Something that happened at a device.
+/// An event on a device.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Happening {
-    /// A task got on; in percent.
+pub enum DeviceEvent {
+    /// A task made progress.
     Progress {
-        /// Which attempt.
         attempt: Attempt,
-        /// How far, 0 to 100.
+        /// Progress in percent, 0 to 100.
         pct: u8,
     },
     /// A task ended.
-    Ended {
-        /// Which attempt.
-        attempt: Attempt,
-        /// How.
-        end: End,
-    },
-    /// A camera saw something.
+    Ended { attempt: Attempt, end: End },
+    /// A camera made an observation.
     Seen(Observation),
 }
 
-/// How a task ended.
+/// Result of a task that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum End {
-    /// Well. A camera's code is its verdict; others leave it empty.
+    /// The task succeeded.
     Finished {
-        /// PASS, FAIL, UNSURE, or empty.
+        /// A camera's verdict: PASS, FAIL or UNSURE. Empty for other devices.
         code: String,
-        /// The temperature that it was done at, in tenths of a degree Celsius, if the machine measures one.
+        /// Temperature at the end, in tenths of a degree Celsius, if the device measures it.
         temp_dc: Option<i32>,
     },
-    /// Badly.
+    /// The task failed.
     Failed {
-        /// Why, in capitals: DROPPED, JAMMED, …
+        /// Failure code: DROPPED, JAMMED, …
         code: String,
-        /// For people.
+        /// Human-readable explanation.
         detail: String,
     },
-    /// It was told to stop, and has stopped.
+    /// The task was stopped on request.
     Cancelled,
 }

@@ -1,11 +1,11 @@
-//! The device's side of the protocol: what a robot, an oven or a camera does with it.
+//! The device side of the device protocol, for robots, ovens and cameras.
 //!
-//! `Session` decides, without clock, randomness or I/O; `runtime` drives one over MQTT; a firmware author implements `Device`.
-//! Nothing here knows orders, recipes or the kitchen's state machine.
+//! `Session` makes the decisions, without a clock, randomness or I/O. `runtime` connects a session to MQTT. Firmware authors implement
+//! `Device`. This crate does not depend on orders, recipes or the kitchen's state machine.
 
 mod firmware;
 pub mod runtime;
 pub mod session;
 
-pub use firmware::{Device, End, Happening, Status};
+pub use firmware::{Device, DeviceEvent, End, Status};
 pub use session::{Notice, Output, Session};

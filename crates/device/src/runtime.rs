@@ -1,6 +1,7 @@
-//! Drives a session over MQTT: connects, moves on to the next broker, publishes, and hands the machine its work.
+//! Runs a session over MQTT: connects to a broker, switches to the next one if necessary, publishes messages, and passes the session's
+//! outputs to the device.
 //!
-//! It decides nothing about tasks. One task runs one device; whoever spawned it owns it, and dropping it is a power cut.
+//! It makes no decisions about tasks. Each device runs in its own Tokio task. Dropping that task has the same effect as a power failure.
 
 use std::time::Duration;
 
@@ -14,53 +15,52 @@ use brigade_net::clock;
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Conn, DeviceId, Id, Leaf, Message, Millis, Topic, device_filters};
 
-/// How often a machine is polled that does not say when.
+/// Maximum interval between two polls of the device.
 const POLL_MS: Millis = 20;
-/// Wait before the next attempt to connect is random up to this, so that a kitchen does not come back as one.
+/// Maximum random delay before a reconnect. The delay prevents all devices in a kitchen from reconnecting at the same time.
 const BACK_OFF_MS_MAX: Millis = 1_000;
-/// Brokers that are remembered: those of the configuration, and what the controller in charge adds.
+/// Maximum number of known brokers: the configured ones, and those that the controller in charge announces.
 const BROKERS_MAX: usize = 16;
-/// How long a goodbye may take.
+/// Maximum time for publishing the last message and closing the connection.
 const GOODBYE: Duration = Duration::from_millis(500);
 
-/// What a device needs to run.
+/// Configuration of a `Runtime`.
 pub struct Options {
-    /// The kitchen's name.
     pub kitchen: Id,
-    /// The device's name: also its user name and client id.
+    /// ID of the device, which is also its MQTT user name and part of its client ID.
     pub device: DeviceId,
-    /// Brokers, the preferred one first.
+    /// Broker URLs, in order of preference.
     pub brokers: Vec<String>,
-    /// Key, where the brokers ask for one.
+    /// Password, for brokers that require one.
     pub password: Option<String>,
-    /// Whom it trusts, where the brokers speak TLS.
+    /// TLS settings, for brokers that use TLS.
     pub dialer: Dialer,
-    /// Drawn at power-up.
+    /// Boot ID, chosen at random at power-up.
     pub boot: u64,
-    /// Bad wires, for simulations; None: messages are sent once and heard.
-    pub wire: Option<Box<dyn Wire>>,
+    /// Simulated network faults. If None, no messages are dropped or duplicated.
+    pub wire: Option<Box<dyn LinkFaults>>,
 }
 
 impl Options {
-    /// Options with a fresh boot and good wires.
+    /// Returns options with a random boot ID, no password, no TLS and no simulated faults.
     pub fn new(kitchen: Id, device: DeviceId, brokers: Vec<String>) -> Self {
         Self { kitchen, device, brokers, password: None, dialer: Dialer::plain(), boot: rand::random(), wire: None }
     }
 }
 
-/// What can be wrong between a session and its broker, for simulations.
-pub trait Wire: Send {
-    /// How often this message is sent: 0 loses it, 2 doubles it.
+/// Simulated faults between a session and its broker.
+pub trait LinkFaults: Send {
+    /// Returns how many copies of this message to send: 0 drops the message, and 2 duplicates it.
     fn copies(&mut self, message: &Message) -> u8;
 
-    /// False while nothing that comes in is heard.
-    fn hears(&self) -> bool;
+    /// Returns false while incoming messages are being dropped.
+    fn can_receive(&self) -> bool;
 
-    /// False while the firmware's watchdog is broken.
+    /// Returns false to simulate firmware with a broken watchdog.
     fn has_watchdog(&self) -> bool;
 }
 
-/// A device with its session and its connection.
+/// A device, its session and its connection to a broker.
 pub struct Runtime<D> {
     device: D,
     session: Session,
@@ -76,14 +76,14 @@ enum Link {
 }
 
 impl<D: Device> Runtime<D> {
-    /// Power-up.
+    /// Creates the runtime for a device that has just powered up.
     pub fn new(mut device: D, options: Options) -> Self {
         let now = clock::boottime_ms();
         let session = Session::new(now, options.boot, device.facts(), device.status(now));
         Self { device, session, options, link: Link::Down { retry_at: now }, broker: 0 }
     }
 
-    /// Runs until told to stop, then says goodbye. Returns the device.
+    /// Runs until `stop` is cancelled, then announces the disconnect and closes the connection. Returns the device.
     pub async fn run(mut self, stop: CancellationToken) -> D {
         loop {
             self.connect_when_due();
@@ -91,11 +91,11 @@ impl<D: Device> Runtime<D> {
             let until = Duration::from_millis(self.next_at().saturating_sub(clock::boottime_ms()));
             tokio::select! {
                 () = stop.cancelled() => break,
-                event = self.link.next() => self.take(event),
+                event = self.link.next() => self.handle_event(event),
                 () = tokio::time::sleep(until) => {}
             }
         }
-        self.say_goodbye().await;
+        self.publish_goodbye().await;
         self.device
     }
 
@@ -109,8 +109,8 @@ impl<D: Device> Runtime<D> {
         match Client::connect(self.client_options(&will)) {
             Ok(client) => self.link = Link::Up(client),
             Err(error) => {
-                warn!(device.id = %self.options.device, %error, "Device {} can't use its broker", self.options.device);
-                self.go_on(now);
+                warn!(device.id = %self.options.device, %error, "Device {} can't connect to its broker", self.options.device);
+                self.switch_broker(now);
             }
         }
     }
@@ -130,7 +130,7 @@ impl<D: Device> Runtime<D> {
         options
     }
 
-    fn take(&mut self, event: Option<Event>) {
+    fn handle_event(&mut self, event: Option<Event>) {
         let now = clock::boottime_ms();
         match event {
             Some(Event::Connected { .. }) => {}
@@ -139,7 +139,7 @@ impl<D: Device> Runtime<D> {
                 let outputs = self.session.connected(now);
                 self.apply(now, outputs);
             }
-            Some(Event::Message(message)) if self.hears() => {
+            Some(Event::Message(message)) if self.can_receive() => {
                 if let Ok((_, topic)) = Topic::parse(message.topic()) {
                     let (leaf, is_retained) = (topic.leaf(), message.is_retained());
                     let outputs = self.session.receive_bytes(now, leaf, is_retained, message.payload());
@@ -148,24 +148,24 @@ impl<D: Device> Runtime<D> {
             }
             Some(Event::Message(_)) => {}
             Some(Event::Ended(error)) => {
-                info!(device.id = %self.options.device, %error, "Device {} lost its broker", self.options.device);
-                self.go_on(now);
+                info!(device.id = %self.options.device, %error, "Device {} lost the connection to its broker", self.options.device);
+                self.switch_broker(now);
             }
-            None => self.go_on(now),
+            None => self.switch_broker(now),
         }
     }
 
-    /// Looks at the machine and lets time pass for the session.
+    /// Polls the device, then advances the session's clock.
     fn step(&mut self) {
         let now = clock::boottime_ms();
         self.session.set_watchdog(self.options.wire.as_ref().is_none_or(|wire| wire.has_watchdog()));
-        let happenings = self.device.poll(now);
+        let events = self.device.poll(now);
         let status = self.device.status(now);
-        let outputs = self.session.observe(now, status, happenings);
+        let outputs = self.session.observe(now, status, events);
         self.apply(now, outputs);
         let outputs = self.session.tick(now);
         self.apply(now, outputs);
-        self.device.look(now, &self.session);
+        self.device.on_step(now, &self.session);
     }
 
     fn apply(&mut self, now: Millis, outputs: Vec<Output>) {
@@ -178,9 +178,9 @@ impl<D: Device> Runtime<D> {
                 Output::Overdue(lane) => self.device.on_overdue(now, lane),
                 Output::HeatOff(lane) => self.device.heat_off(now, lane),
                 Output::Selftest => self.device.selftest(now),
-                Output::Brokers(brokers) => self.learn(brokers),
-                Output::NextBroker => self.go_on(now),
-                Output::Notice(notice) => self.device.notice(now, &notice),
+                Output::Brokers(brokers) => self.update_brokers(brokers),
+                Output::NextBroker => self.switch_broker(now),
+                Output::Notice(notice) => self.device.on_notice(now, &notice),
             }
         }
     }
@@ -190,9 +190,9 @@ impl<D: Device> Runtime<D> {
         let publication = self.publication(message);
         let Link::Up(client) = &self.link else { return };
         let sent = (0..copies).try_for_each(|_| client.publisher.publish(publication.clone()));
-        // A queue that is full for so little talk belongs to a broker that takes nothing any more.
+        // The queue is far larger than a device needs. If it is full, the broker has stopped accepting messages.
         if sent.is_err() {
-            self.go_on(now);
+            self.switch_broker(now);
         }
     }
 
@@ -203,14 +203,14 @@ impl<D: Device> Runtime<D> {
         if leaf == Leaf::Obs { publication.expiring(Duration::from_secs(30)) } else { publication }
     }
 
-    /// Drops the connection; the next broker is tried after a random wait.
-    fn go_on(&mut self, now: Millis) {
+    /// Closes the connection, and connects to the next broker after a random delay.
+    fn switch_broker(&mut self, now: Millis) {
         self.session.disconnected();
         self.broker = (self.broker + 1) % self.options.brokers.len().max(1);
         self.link = Link::Down { retry_at: now + rand::random_range(0..=BACK_OFF_MS_MAX) };
     }
 
-    fn learn(&mut self, brokers: Vec<String>) {
+    fn update_brokers(&mut self, brokers: Vec<String>) {
         for broker in brokers {
             if !self.options.brokers.contains(&broker) && self.options.brokers.len() < BROKERS_MAX {
                 self.options.brokers.push(broker);
@@ -218,8 +218,8 @@ impl<D: Device> Runtime<D> {
         }
     }
 
-    fn hears(&self) -> bool {
-        self.options.wire.as_ref().is_none_or(|wire| wire.hears())
+    fn can_receive(&self) -> bool {
+        self.options.wire.as_ref().is_none_or(|wire| wire.can_receive())
     }
 
     fn next_at(&self) -> Millis {
@@ -237,10 +237,10 @@ impl<D: Device> Runtime<D> {
             .max(now + 1)
     }
 
-    async fn say_goodbye(&mut self) {
-        let goodbye = self.publication(&self.session.goodbye().into());
+    async fn publish_goodbye(&mut self) {
+        let goodbye = self.publication(&self.session.goodbye_message().into());
         let link = std::mem::replace(&mut self.link, Link::Down { retry_at: Millis::MAX });
-        if let (Link::Up(client), true) = (link, self.hears()) {
+        if let (Link::Up(client), true) = (link, self.can_receive()) {
             let _ = client.publisher.publish(goodbye);
             client.close(GOODBYE).await;
         }
@@ -248,7 +248,7 @@ impl<D: Device> Runtime<D> {
 }
 
 impl Link {
-    /// The next event of the connection; never, without one.
+    /// Waits for the next event on the connection. Without a connection, waits forever.
     async fn next(&mut self) -> Option<Event> {
         match self {
             Self::Up(client) => client.events.next().await,

@@ -1,79 +1,80 @@
-//! What a device physically did, and what it was told. The devices write it themselves.
+//! Facts recorded by devices: their physical actions, and the messages that they received.
 
 use serde::{Deserialize, Serialize};
 
-/// One fact about a device.
+/// A fact about a device.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DeviceFact {
-    /// CLOCK_BOOTTIME in milliseconds: one clock for all processes of the machine.
+    /// Time in milliseconds (CLOCK_BOOTTIME). All processes on a machine share this clock.
     pub t_ms: u64,
-    /// Which device.
+    /// ID of the device.
     pub device: String,
-    /// Its boot, 16 hex digits.
+    /// Boot ID, as 16 hex digits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub boot: Option<String>,
-    /// instructed, fenced, leased, started, finished, failed, cancelled, picked, placed, burnt, packed, dropped, rejected, discarded, shelved,
-    /// expired, refused, booted, unpowered, cleared.
+    /// Event name: instructed, fenced, leased, started, finished, failed, cancelled, picked, placed, burnt, packed, dropped, rejected,
+    /// discarded, shelved, expired, refused, booted, unpowered or cleared.
     pub event: String,
-    /// Which pizza.
+    /// ID of the pizza.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pizza: Option<String>,
-    /// Which task.
+    /// ID of the task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub task: Option<String>,
-    /// Which attempt.
+    /// Attempt number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub att: Option<u32>,
-    /// Under which epoch it was instructed; fenced: the highest epoch seen; leased: whose lease.
+    /// Epoch of the instruction (event `instructed`) or the lease (`leased`), or the highest epoch seen (`fenced`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<u64>,
-    /// instructed, refused: the instruction's id.
+    /// ID of the instruction (events `instructed` and `refused`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub id: Option<String>,
-    /// instructed: the op; started: the action.
+    /// Operation of the instruction (event `instructed`), or action of the task (`started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub op: Option<String>,
-    /// failed, refused: why; finished inspection: the verdict.
+    /// Reason for the failure or refusal (events `failed` and `refused`), or verdict of an inspection (`finished`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
-    /// placed, picked, discarded: which oven.
+    /// ID of the oven (events `placed`, `picked` and `discarded`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oven: Option<String>,
-    /// placed, picked, discarded, burnt: which slot.
+    /// Slot of the oven (events `placed`, `picked`, `discarded` and `burnt`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slot: Option<u8>,
-    /// leased: the instructions that may start.
+    /// IDs of the instructions that the device is allowed to start (event `leased`).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub open: Vec<String>,
-    /// leased: until when, on CLOCK_BOOTTIME.
+    /// Time when the lease ends, in milliseconds (event `leased`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until_ms: Option<u64>,
-    /// started: what the device's clock said when it decided to, on CLOCK_BOOTTIME.
+    /// Time when the device decided to start the task, in milliseconds (event `started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at_ms: Option<u64>,
-    /// started: how long after its lease it may start all the same, because it was accepted with `after`.
+    /// For a task with a start condition (`after`): how long it may still start after its lease has ended, in milliseconds (event
+    /// `started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub grace_ms: Option<u64>,
 }
 
 impl DeviceFact {
-    /// A fact about this device.
+    /// Creates a fact with this device ID and event name. The time is 0 until the caller sets it.
     pub fn new(device: impl ToString, event: &str) -> Self {
         Self { device: device.to_string(), event: event.to_owned(), ..Self::default() }
     }
 
-    /// True if the device recorded that its pizza must not be eaten.
+    /// Returns true if this fact means that the pizza must not be eaten.
     pub fn is_unfit(&self) -> bool {
         matches!(self.event.as_str(), "burnt" | "dropped" | "rejected")
     }
 
-    /// The attempt that it is about.
+    /// Returns the task ID and attempt number, if the fact is about an attempt.
     pub fn attempt(&self) -> Option<(&str, u32)> {
         Some((self.task.as_deref()?, self.att?))
     }
 
-    /// Order number and item of its pizza, which is named `number.item.generation`.
+    /// Returns the order number and the item number from the pizza ID, which has the form `number.item.generation`.
     pub fn item(&self) -> Option<(u64, u32)> {
         let mut parts = self.pizza.as_deref()?.split('.');
         Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))

@@ -1,30 +1,30 @@
-//! The facts of a history: one a line, each with its time and the one who wrote it.
+//! The facts in a history: one per line, each with its time and the participant that recorded it.
 
 use serde::{Deserialize, Serialize};
 
 use super::DeviceFact;
 
-/// One line. The key that names its writer tells which it is: `device`, `client`, `replica`, `broker`, `backend` or `fault`.
+/// One line of a history. Each variant has its own key: `device`, `client`, `replica`, `broker`, `backend` or `fault`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
-#[expect(clippy::large_enum_variant, reason = "nearly every fact is a device's")]
+#[expect(clippy::large_enum_variant, reason = "nearly all facts come from devices")]
 pub enum Fact {
-    /// By a device: what it was told, and what it did.
+    /// Recorded by a device: a physical action, or a message that it received.
     Device(DeviceFact),
-    /// By a client of the API.
+    /// Recorded by a client of the API.
     Client(ClientFact),
-    /// By a controller.
+    /// Recorded by a controller.
     Replica(ReplicaFact),
-    /// By whoever runs a broker.
+    /// Recorded by the process that runs a broker.
     Broker(BrokerFact),
-    /// By the main backend.
+    /// Recorded by the main backend.
     Backend(BackendFact),
-    /// By whoever breaks things on purpose.
+    /// Recorded by the fault injector.
     Fault(FaultFact),
 }
 
 impl Fact {
-    /// CLOCK_BOOTTIME in milliseconds.
+    /// Returns the time of the fact in milliseconds (CLOCK_BOOTTIME).
     pub fn t_ms(&self) -> u64 {
         match self {
             Self::Device(fact) => fact.t_ms,
@@ -37,70 +37,65 @@ impl Fact {
     }
 }
 
-/// One half of a call of the order API.
+/// The start or the end of a call to the order API.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClientFact {
-    /// When.
+    /// Time in milliseconds (CLOCK_BOOTTIME).
     pub t_ms: u64,
-    /// Which client.
+    /// Name of the client.
     pub client: String,
-    /// Which call: unique in a history.
+    /// Call number, unique within a history.
     pub call: u64,
-    /// Which half.
     #[serde(flatten)]
     pub step: Step,
 }
 
-/// The halves of a call.
+/// The two steps of a call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "step", rename_all = "snake_case")]
 pub enum Step {
-    /// It was sent.
+    /// The client sent the request.
     Invoke {
-        /// To this node.
+        /// ID of the node to which the request was sent.
         node: u64,
-        /// What it asks.
         ask: Ask,
     },
-    /// It was answered, or given up.
-    Return {
-        /// With this.
-        answer: Answer,
-    },
+    /// The client received a response, or gave up.
+    Return { answer: Answer },
 }
 
-/// What a client asks of the order API.
+/// A request to the order API.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case")]
 pub enum Ask {
-    /// PUT of an order.
+    /// Places an order (PUT).
     Place {
-        /// The client's id.
+        /// ID chosen by the client.
         order: String,
-        /// What is ordered: one recipe for each pizza.
+        /// Recipe IDs, one for each pizza.
         items: Vec<String>,
     },
-    /// GET of an order.
+    /// Shows an order (GET).
     Show {
-        /// The client's id.
+        /// ID chosen by the client.
         order: String,
-        /// True for `?consistency=stale`: it promises nothing.
+        /// True for `?consistency=stale`, which may return old data.
         stale: bool,
     },
-    /// It is taken back.
+    /// Cancels an order.
     Cancel {
-        /// The client's id.
+        /// ID chosen by the client.
         order: String,
     },
-    /// It was handed out.
+    /// Marks an order as handed out.
     Collect {
-        /// The client's id.
+        /// ID chosen by the client.
         order: String,
     },
 }
 
 impl Ask {
-    /// The order that it is about.
+    /// Returns the ID of the order.
     pub fn order(&self) -> &str {
         match self {
             Self::Place { order, .. } | Self::Show { order, .. } | Self::Cancel { order } | Self::Collect { order } => {
@@ -110,186 +105,185 @@ impl Ask {
     }
 }
 
-/// What a client was told.
+/// The result of a request, as seen by the client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "said", rename_all = "snake_case")]
 pub enum Answer {
-    /// The order is there: 201 (created) or 200 (it was there).
+    /// The order exists: 201 (created) or 200 (already existed).
     Placed {
-        /// Its number.
+        /// Order number assigned by the kitchen.
         number: u64,
-        /// True for 201.
+        /// True if the status was 201.
         created: bool,
     },
-    /// How the order stands.
+    /// The response contained the order.
     Shown {
-        /// Its number.
+        /// Order number assigned by the kitchen.
         number: u64,
-        /// ACCEPTED, IN_PROGRESS, …
+        /// Status of the order: ACCEPTED, IN_PROGRESS, …
         status: String,
     },
-    /// It was cancelled or collected.
+    /// The order was cancelled or collected.
     Done,
-    /// A business "no", which proves that it has no effect.
+    /// The request was refused for a business reason and had no effect.
     Refused {
-        /// The problem's type.
+        /// Problem type.
         problem: String,
-        /// The order's status, where the problem tells it.
+        /// Status of the order, if the problem contains it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         status: Option<String>,
     },
-    /// It has no effect, and the answer proves it.
+    /// The request failed and provably had no effect.
     NotApplied {
-        /// The problem's type, or how it failed.
+        /// Problem type, or a description of the failure.
         why: String,
     },
-    /// It may take effect at any later time, or never.
+    /// The result is unknown: the request may already have taken effect, may do so later, or never.
     Unknown {
-        /// The problem's type, or how it failed.
+        /// Problem type, or a description of the failure.
         why: String,
     },
 }
 
-/// What a controller did.
+/// An event recorded by a controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaFact {
-    /// When.
+    /// Time in milliseconds (CLOCK_BOOTTIME).
     pub t_ms: u64,
-    /// Which node.
+    /// ID of the node.
     pub replica: u64,
-    /// What.
+    /// The event.
     #[serde(flatten)]
     pub deed: ReplicaDeed,
 }
 
-/// The deeds of a controller.
+/// Kinds of events recorded by a controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "did", rename_all = "snake_case")]
 pub enum ReplicaDeed {
-    /// Its process began.
+    /// The controller's process started.
     Began,
-    /// It is in charge.
+    /// The controller took charge of the kitchen.
     TookCharge {
-        /// Its epoch.
+        /// Epoch of the controller's tenure.
         epoch: u64,
     },
-    /// It is no longer in charge.
+    /// The controller is no longer in charge.
     TenureEnded {
-        /// Its epoch.
+        /// Epoch of the controller's tenure.
         epoch: u64,
     },
-    /// It applied an entry of the kitchen, and wrote it.
+    /// The controller applied an entry of the kitchen's log and stored the result.
     Applied {
-        /// The entry's log index.
+        /// Log index of the entry.
         index: u64,
-        /// CRC-32 of the rows that it changed and the events that it caused.
+        /// CRC-32 of the changed rows and of the events that the entry caused.
         digest: u32,
-        /// Now and then: CRC-32 of the whole state after it.
+        /// CRC-32 of the complete state after the entry; recorded only for some entries.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         state: Option<u32>,
-        /// What must hold after every entry and does not.
+        /// Description of an invariant that the state violates after this entry.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         broken: Option<String>,
     },
-    /// It replaced its state by another replica's snapshot.
+    /// The controller replaced its state with a snapshot from another replica.
     Installed {
-        /// The last log index that the snapshot covers.
+        /// Last log index that the snapshot includes.
         index: u64,
-        /// CRC-32 of the whole state.
+        /// CRC-32 of the complete state.
         state: u32,
     },
 }
 
-/// What happened to a broker.
+/// An event that affects a broker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BrokerFact {
-    /// When.
+    /// Time in milliseconds (CLOCK_BOOTTIME).
     pub t_ms: u64,
-    /// Which one.
+    /// Name of the broker.
     pub broker: String,
-    /// What.
+    /// The event.
     pub did: BrokerDeed,
 }
 
-/// The deeds of a broker.
+/// Kinds of events that affect a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BrokerDeed {
-    /// It serves.
+    /// The broker started accepting connections.
     Started,
-    /// SIGKILL.
+    /// The broker was killed with SIGKILL.
     Killed,
-    /// What it had kept is gone.
+    /// The broker's stored data was deleted.
     Wiped,
 }
 
-/// An exchange with a kitchen, as the main backend saw it.
+/// An exchange with a kitchen, as recorded by the main backend.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackendFact {
-    /// When.
+    /// Time in milliseconds (CLOCK_BOOTTIME).
     pub t_ms: u64,
-    /// Which backend.
+    /// Name of the backend.
     pub backend: String,
-    /// Which numbering of outcomes.
+    /// Identifies the series in which the outcomes are numbered.
     pub series: String,
-    /// The number of the first one, or of the next to come.
+    /// Number of the first outcome in the request. If there are none, the number that the next outcome will have.
     pub first: u64,
-    /// What the kitchen told.
+    /// Outcomes that the kitchen reported.
     pub outcomes: Vec<Outcome>,
-    /// True if it was kept. Its answer may still have been lost.
+    /// True if the backend stored the outcomes. The kitchen may not have received the backend's answer.
     pub kept: bool,
 }
 
-/// Something that the backend must learn.
+/// An event that the kitchen reports to the backend.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// From 1, in its series.
+    /// Number within the series, starting at 1.
     pub number: u64,
-    /// The order, if it is about one.
+    /// Order ID, if the outcome is about an order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
-    /// Where the order is, or how the kitchen or a device is.
+    /// New status of the order, the kitchen or the device.
     pub status: String,
 }
 
-/// What was broken on purpose, or mended.
+/// A fault that was injected or repaired.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FaultFact {
-    /// When.
+    /// Time in milliseconds (CLOCK_BOOTTIME).
     pub t_ms: u64,
-    /// What.
     pub fault: Fault,
-    /// The nodes that it hits, if any.
+    /// IDs of the affected nodes, if any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<u64>,
-    /// True when one of them was in charge.
+    /// True if one of these nodes was in charge.
     #[serde(default)]
     pub in_charge: bool,
-    /// For people.
+    /// Human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub note: String,
 }
 
-/// The kinds of faults.
+/// Kinds of faults, and their repairs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fault {
-    /// SIGKILL for controllers.
+    /// Controllers were killed with SIGKILL.
     Kill,
-    /// They were started again.
+    /// Controllers were started again.
     Restart,
-    /// SIGSTOP.
+    /// Processes were stopped with SIGSTOP.
     Pause,
-    /// SIGCONT.
+    /// Processes were resumed with SIGCONT.
     Resume,
-    /// A link passes nothing.
+    /// A network link was cut.
     Cut,
-    /// All links pass everything again.
+    /// All network links were restored.
     Heal,
-    /// Messages of former tenures are delivered now.
+    /// Delayed messages from earlier tenures were delivered.
     Late,
-    /// All devices lost power, and what lay in them is gone.
+    /// All devices lost power, and the pizzas in them were lost.
     PowerCut,
-    /// One device lost its wires, or has them back.
+    /// One device was disconnected or reconnected.
     Device,
 }

@@ -1,6 +1,7 @@
-//! What happened in a kitchen, as everybody who was there records it: clients, devices, brokers, replicas, and whoever broke things.
+//! The history of a run, as recorded by its participants: clients, devices, brokers, replicas, the backend and the fault injector.
 //!
-//! One file of JSON lines. `tools/check-history` judges it.
+//! A history is a file of JSON lines. Each line is a fact: an event, with its time and the participant that recorded it.
+//! `tools/check-history` checks histories against the system's invariants.
 
 mod device;
 mod facts;

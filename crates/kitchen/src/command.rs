@@ -1,4 +1,4 @@
-//! What is proposed to the Raft log, and what comes back.
+//! Commands that are proposed to the Raft log, and their replies.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::access::NewToken;
 use super::assignment::{AssignedOrder, BackendAnswer};
-use super::audit::Asked;
+use super::audit::AuditContext;
 use super::device::Facts;
 use super::ids::{DeviceId, Epoch, InstructionId, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
 use super::incident::Decision;
@@ -15,286 +15,252 @@ use super::refusal::Refusal;
 use super::report::Report;
 use super::rules::Rules;
 
-/// What the Raft log holds: a command with the proposer's timestamp.
+/// An entry in the Raft log: a command with the proposer's timestamp.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// The kitchen's replicated time: monotonic, decides everything.
+    /// Replicated kitchen time. It is monotonic, and all decisions use it.
     pub at: Millis,
-    /// Wall clock, milliseconds since 1970: for people, decides nothing.
+    /// Wall-clock time in milliseconds since 1970. For display only: no decision depends on it.
     pub wall: u64,
-    /// The tenure that proposes; None for requests of clients and operators.
+    /// Epoch of the tenure in which the command was proposed. None for requests from clients and operators.
     pub epoch: Option<Epoch>,
-    /// Who asked for it by the API, and why: for the audit log. It decides nothing.
+    /// The API caller and the reason that they gave, for the audit log. No decision depends on them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub asked: Option<Asked>,
-    /// What is proposed.
+    pub asked: Option<AuditContext>,
     pub command: Command,
 }
 
-/// The longest promise of an order: a day.
+/// Upper limit for the promised time of an order: one day.
 pub const PROMISE_MS_MAX: Millis = 24 * 3_600_000;
 
-/// What is proposed to the Raft log.
+/// A command to the kitchen. Commands marked "Tenure" are accepted only with the current epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Command {
-    /// A client orders at this kitchen.
+    /// Places an order at this kitchen.
     PlaceOrder(NewOrder),
-    /// A client or operator takes an order back.
+    /// Cancels an order.
     CancelOrder {
-        /// Which order.
         order: OrderId,
-        /// Why, for the record.
+        /// Reason, recorded with the order.
         reason: String,
     },
-    /// The order was handed out.
-    CollectOrder {
-        /// Which order.
-        order: OrderId,
-    },
-    /// A recipe is new or changed.
+    /// Marks an order as handed over to the customer.
+    CollectOrder { order: OrderId },
+    /// Adds or changes a recipe.
     PutRecipe {
-        /// All of it.
+        /// The complete recipe.
         recipe: Recipe,
     },
-    /// The site's settings change.
+    /// Replaces the site's settings.
     Configure {
-        /// All of them.
+        /// The complete settings.
         settings: Settings,
     },
-    /// The kitchen finishes what it has (true), or takes orders again (false).
-    Drain {
-        /// Whether it drains.
-        draining: bool,
-    },
-    /// A zone stops (true) or goes on (false).
+    /// Stops or resumes accepting new orders.
+    Drain { draining: bool },
+    /// Puts a zone on hold, or resumes it.
     HoldZone {
-        /// The zone; empty for the whole kitchen.
+        /// Name of the zone. Empty for the whole kitchen.
         zone: String,
-        /// Whether it is held.
         held: bool,
-        /// Who says so.
+        /// Person or program that sent the command.
         actor: String,
     },
-    /// An operator's word about a device.
+    /// Applies an operator's directive to a device.
     DirectDevice {
-        /// Which one.
         device: DeviceId,
-        /// What.
         directive: Directive,
-        /// Who says so.
+        /// Person or program that sent the command.
         actor: String,
     },
-    /// A person decides an incident.
+    /// Decides an incident.
     DecideIncident {
-        /// Its number.
+        /// Number of the incident.
         incident: u64,
-        /// What is decided.
         decision: Decision,
-        /// Who decides.
+        /// Person who decides.
         actor: String,
-        /// Why.
         reason: String,
     },
-    /// A person says that a pizza is bad: it is thrown away and made again.
+    /// Discards a pizza that a person rejected, and remakes it.
     RemakePizza {
-        /// Which one, with its generation.
+        /// Pizza, with its generation.
         pizza: PizzaId,
-        /// Who says so.
+        /// Person who found the fault.
         actor: String,
-        /// What is wrong with it.
+        /// Description of the fault.
         reason: String,
     },
-    /// Somebody may use the API.
+    /// Adds an API token.
     AddToken {
-        /// All of it but the token itself.
+        /// The token's record, without its secret.
         new: NewToken,
-        /// The kitchen's first: added only while no admin's token is there that never ends.
+        /// True for the kitchen's first token. It is added only if the kitchen has no permanent admin token yet.
         first: bool,
-        /// Who says so.
+        /// Person or program that adds the token.
         actor: String,
     },
-    /// Somebody may use the API no longer.
+    /// Revokes an API token.
     RevokeToken {
-        /// Which token.
         token: TokenId,
-        /// Whether the last admin's may go: true where the configuration holds another one.
+        /// True if the last admin token may be revoked, because the configuration contains another one.
         even_last: bool,
-        /// Who says so.
+        /// Person or program that revokes the token.
         actor: String,
     },
-    /// A token was used, for the first time in an hour.
+    /// Records the hour in which a token was last used.
     NoteTokenUse {
-        /// Which token.
         token: TokenId,
-        /// The hour, counted from 1970.
+        /// Hours since 1970.
         hour: u64,
     },
-    /// Something is done outside the kitchen's own state: it is put on record, and changes nothing here.
+    /// Records an operator's action outside the kitchen's state, such as a change to the cluster. This entry changes only the
+    /// audit log.
     NoteAct {
-        /// What.
         act: Act,
-        /// Why it was not done after all; None before it is tried.
+        /// Reason why the action failed. None if it has not been tried yet.
         refused: Option<String>,
     },
 
-    /// A node takes charge; the index of this entry makes its epoch.
+    /// Puts a node in charge. The index of this entry determines the new epoch.
     TakeCharge {
-        /// Which node.
         node: NodeId,
-        /// Bootstrap or restore of the cluster that it belongs to.
+        /// Incarnation of the cluster. It increases with each bootstrap or restore.
         incarnation: u32,
-        /// False when no node measured how much time passed since the last entry.
+        /// False if no node measured the time since the last entry.
         gap_measured: bool,
-        /// The kitchen's name, for its records; empty from an earlier release.
+        /// Name of the kitchen, for its records. Empty in entries from earlier releases.
         #[serde(default)]
         kitchen: String,
     },
-    /// Tenure: every member's program knows these rules, and all go by them from here on.
-    RaiseRules {
-        /// The new rules.
-        to: Rules,
-    },
-    /// Tenure: no oven bakes longer than the configuration of the node in charge allows. Since rules 3.
+    /// Tenure: switches all replicas to a newer rules version. Proposed once every member is running a release that supports it.
+    RaiseRules { to: Rules },
+    /// Tenure: sets the maximum duration of a bake, as configured on the node in charge. Since rules version 3.
     LimitBakes {
-        /// The ceiling, in milliseconds.
+        /// Longest bake, in milliseconds.
         bake_ms_max: Millis,
     },
-    /// Tenure: a device says who it is.
+    /// Tenure: records the facts that a device declares about itself.
     RecordFacts {
-        /// Which device.
         device: DeviceId,
-        /// Its life.
+        /// Boot ID of the device.
         boot: u64,
-        /// What it says.
         facts: Facts,
     },
-    /// Tenure: a device says how it is.
-    RecordReport {
-        /// Which device.
-        device: DeviceId,
-        /// What it says.
-        report: Report,
-    },
-    /// Tenure: a device's heart stopped, or beats again.
+    /// Tenure: records a device's report of its state.
+    RecordReport { device: DeviceId, report: Report },
+    /// Tenure: records a change in the monitor's assessment of a device.
     JudgeDevice {
-        /// Which device.
         device: DeviceId,
-        /// What the monitor saw.
         life: Life,
-        /// When a lease of this tenure last named each of its instructions, in kitchen time. What is missing was never named.
+        /// Instructions to the device that leases have listed in this tenure, with the kitchen time at which each was last
+        /// listed.
         named: BTreeMap<InstructionId, Millis>,
     },
-    /// Tenure: some deadline of the state has passed; apply decides which.
+    /// Tenure: signals that a deadline has passed. `apply` determines which one.
     DeadlinesDue,
-    /// Tenure: the main backend answered.
+    /// Tenure: records the main backend's answer in an exchange.
     FollowBackend(BackendAnswer),
-    /// Tenure: the main backend gives this kitchen an order.
+    /// Tenure: accepts or refuses an order that the main backend assigned to this kitchen.
     TakeAssignment(AssignedOrder),
 }
 
-/// A local order, as its client states it.
+/// A local order, as sent by the client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewOrder {
-    /// The client's key.
+    /// ID chosen by the client. A repeated request has the same ID.
     pub id: OrderId,
     /// One recipe for each pizza.
     pub items: Vec<RecipeId>,
-    /// Higher goes first; 0 is usual.
+    /// Orders with a higher priority go first. 0 is normal.
     pub priority: i8,
-    /// Ready within so many milliseconds from now; None takes the site's promise.
+    /// Time until the order must be ready, in milliseconds. If None, the site's default applies.
     pub promise_ms: Option<Millis>,
 }
 
-/// Where an order comes from.
+/// Origin of an order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Source {
     /// Placed at this kitchen.
     Local,
-    /// Given to this kitchen by the main backend.
+    /// Assigned to this kitchen by the main backend.
     Backend,
 }
 
-/// What an operator says about a device.
+/// An operator's directive about a device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Directive {
-    /// It belongs to this kitchen.
+    /// Accept the device as part of this kitchen.
     Adopt,
-    /// It finishes what it has and gets nothing more.
+    /// Let it finish its current work, and give it no new work.
     Drain,
-    /// It stops where it is.
+    /// Pause it in its current position.
     Hold,
-    /// It goes on, after a hold, a drain or maintenance.
+    /// Let it work again after a hold, a drain or maintenance.
     Resume,
-    /// A technician has it.
+    /// Take it out of service for a technician.
     Maintain,
-    /// Out of quarantine: it works again after a self-test and one trial task.
+    /// End its quarantine. It works again after a self-test and one trial task.
     Release,
-    /// It is gone for good.
+    /// Remove it permanently.
     Retire,
-    /// Switches off an oven; the pizzas in it are spoiled. Since rules 3.
+    /// Switch off an oven's heat. Pizzas that are still baking are remade. Since rules version 3.
     HeatOff,
 }
 
-/// What an operator does to the cluster.
+/// An operator's action on the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Act {
-    /// Leadership is handed over.
+    /// Transfer leadership.
     Transfer {
-        /// To whom; to the one that has stored most if it is None.
+        /// New leader. If None, the replica with the most complete log is chosen.
         to: Option<NodeId>,
     },
-    /// A replica joins.
+    /// Add a replica.
     Join {
-        /// Its number.
         node: NodeId,
-        /// Where other replicas reach it.
+        /// Address at which the other replicas can reach it.
         peer: String,
     },
-    /// A replica leaves.
-    Leave {
-        /// Its number.
-        node: NodeId,
-    },
+    /// Remove a replica.
+    Leave { node: NodeId },
 }
 
-/// Whether a device is alive, as the monitor sees it.
+/// The monitor's assessment of a device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Life {
-    /// Its heart beats.
+    /// Its heartbeats are arriving.
     Live,
-    /// Three heartbeats are missing, or its will arrived: no new work.
+    /// Three heartbeats are missing, or its MQTT will message has arrived. It gets no new work.
     Suspect,
-    /// Silent for five seconds on every broker.
+    /// It has been silent on every broker for at least five seconds.
     Lost,
-    /// Its heart beats and its work does not move.
+    /// Its heartbeats are arriving, but its work is making no progress.
     Stuck,
 }
 
-/// The answer to a command.
+/// Reply to a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reply {
-    /// Done, nothing to say.
+    /// The command was carried out.
     Done,
-    /// Nothing changed: it was so already.
+    /// Nothing changed: the state was already as requested.
     Unchanged,
-    /// The order is accepted.
+    /// The order was accepted.
     Placed {
-        /// Its number: the log index that accepted it.
+        /// Number of the order: the index of the log entry that accepted it.
         number: u64,
-        /// False when it was accepted before, with the same content.
+        /// False if the same order had already been accepted.
         created: bool,
     },
-    /// A node is in charge.
-    InCharge {
-        /// Its epoch.
-        epoch: Epoch,
-    },
-    /// No, and why.
+    /// The node is in charge.
+    InCharge { epoch: Epoch },
+    /// The command was refused.
     Refused(Refusal),
 }

@@ -1,4 +1,5 @@
-//! Facts that apply returns, for logs, metrics, streams and tests. Nothing acts on them: doing starts from the outbox.
+//! Events that `apply` returns for logs, metrics, event streams and tests. They only describe what happened: devices get their
+//! instructions from the outbox.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,171 +11,98 @@ use super::pizza::{PizzaState, Spoiled};
 use super::report::AttemptId;
 use super::rules::Rules;
 
-/// A fact.
+/// Something that happened in the kitchen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "event", rename_all = "snake_case")]
 pub enum Event {
     /// A node took charge.
-    InCharge {
-        /// Which node.
-        node: NodeId,
-        /// Its epoch.
-        epoch: Epoch,
-    },
-    /// The replicas go by newer rules from here on.
-    RulesRaised {
-        /// The new ones.
-        rules: Rules,
-    },
+    InCharge { node: NodeId, epoch: Epoch },
+    /// The replicas switched to a newer rules version.
+    RulesRaised { rules: Rules },
     /// An order was accepted.
     OrderAccepted {
-        /// The order.
         order: OrderId,
-        /// How many pizzas.
+        /// Number of pizzas.
         pizzas: u32,
-        /// Who ordered.
         source: Source,
     },
-    /// An order came to another status.
-    OrderChanged {
-        /// The order.
-        order: OrderId,
-        /// Where it is now.
-        status: OrderStatus,
-    },
-    /// A pizza went one state on.
-    PizzaChanged {
-        /// The pizza.
-        pizza: PizzaId,
-        /// Its order.
-        order: OrderId,
-        /// From here.
-        from: PizzaState,
-        /// To here.
-        to: PizzaState,
-    },
-    /// A pizza will not be delivered.
+    /// The status of an order changed.
+    OrderChanged { order: OrderId, status: OrderStatus },
+    /// The state of a pizza changed.
+    PizzaChanged { pizza: PizzaId, order: OrderId, from: PizzaState, to: PizzaState },
+    /// A pizza was discarded.
     PizzaDiscarded {
-        /// The pizza.
         pizza: PizzaId,
-        /// Its order.
         order: OrderId,
-        /// Why.
         reason: Spoiled,
-        /// The pizza that replaces it.
+        /// Pizza that replaces it.
         remade_as: Option<PizzaId>,
     },
-    /// A device is told to do something.
-    AttemptOpened {
-        /// The attempt.
-        attempt: AttemptId,
-        /// On which device.
-        device: DeviceId,
-        /// By which instruction.
-        instruction: InstructionId,
-    },
-    /// A device reported that it started.
-    AttemptStarted {
-        /// The attempt.
-        attempt: AttemptId,
-        /// On which device.
-        device: DeviceId,
-    },
-    /// It is not known what became of an attempt.
-    AttemptUnknown {
-        /// The attempt.
-        attempt: AttemptId,
-        /// On which device.
-        device: DeviceId,
-    },
-    /// An attempt is over, with proof.
+    /// An attempt was opened: its instruction is in the outbox.
+    AttemptOpened { attempt: AttemptId, device: DeviceId, instruction: InstructionId },
+    /// A device reported the start of an attempt.
+    AttemptStarted { attempt: AttemptId, device: DeviceId },
+    /// The result of an attempt is unknown, for example because its device was lost.
+    AttemptUnknown { attempt: AttemptId, device: DeviceId },
+    /// There is proof that an attempt has ended.
     AttemptEnded {
-        /// The attempt.
         attempt: AttemptId,
-        /// On which device.
         device: DeviceId,
-        /// SUCCEEDED, or why not.
+        /// SUCCEEDED, or the reason for the failure.
         outcome: String,
     },
-    /// A step went on without a verdict.
-    Unverified {
-        /// The pizza.
-        pizza: PizzaId,
-        /// The step.
-        step: String,
-    },
+    /// A pizza continued without a verdict on a step.
+    Unverified { pizza: PizzaId, step: String },
     /// A device announced itself.
-    DeviceAnnounced {
-        /// The device.
-        device: DeviceId,
-    },
-    /// A device is in another state.
-    DeviceChanged {
-        /// The device.
-        device: DeviceId,
-        /// Where it is now.
-        state: String,
-        /// Why.
-        why: String,
-    },
-    /// A device failed at something.
+    DeviceAnnounced { device: DeviceId },
+    /// The state of a device changed.
+    DeviceChanged { device: DeviceId, state: String, why: String },
+    /// A failure was recorded for a device.
     DeviceFailed {
-        /// The device.
         device: DeviceId,
-        /// At what, and how.
+        /// Description of the failure.
         what: String,
     },
-    /// Too many failures: the backend must learn it.
+    /// A device failed too often. The backend is notified.
     Escalated {
-        /// The device.
         device: DeviceId,
-        /// How many failures within the window.
+        /// Number of failures within the failure window.
         failures: u32,
     },
-    /// A person must decide.
+    /// An incident was raised: a person must make a decision.
     IncidentRaised {
-        /// Its number.
+        /// Number of the incident.
         incident: u64,
-        /// The question.
         question: String,
     },
-    /// A person decided, or the question answered itself.
+    /// An incident was closed, by a person or automatically.
     IncidentClosed {
-        /// Its number.
+        /// Number of the incident.
         incident: u64,
-        /// The answer.
         answer: String,
     },
-    /// The kitchen is in another status.
+    /// The status of the kitchen changed.
     KitchenChanged {
         /// NORMAL, DEGRADED, DRAINING or OUT_OF_ORDER, with the stages that lack devices.
         status: String,
     },
-    /// A recipe is new or changed.
-    RecipeChanged {
-        /// Its name.
-        recipe: String,
-        /// Its version.
-        version: u32,
-    },
-    /// Somebody may use the API.
+    /// A recipe was added or changed.
+    RecipeChanged { recipe: String, version: u32 },
+    /// An API token was added.
     TokenAdded {
-        /// The token's id.
         token: TokenId,
-        /// Whose it is.
+        /// Owner of the token.
         name: String,
-        /// What it allows.
         role: Role,
-        /// Who said so.
+        /// Person or program that added it.
         actor: String,
     },
-    /// Somebody may use the API no longer.
+    /// An API token was revoked.
     TokenRevoked {
-        /// The token's id.
         token: TokenId,
-        /// Whose it was.
+        /// Owner of the token.
         name: String,
-        /// Who said so.
+        /// Person or program that revoked it.
         actor: String,
     },
 }

@@ -1,4 +1,4 @@
-//! Who is in charge, and what a change of charge means for the food.
+//! The node in charge, and what happens to the pizzas when a node takes charge.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,18 +13,16 @@ use super::{Command, Kitchen};
 /// The node in charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InCharge {
-    /// Which node.
     pub node: NodeId,
-    /// Its epoch.
     pub epoch: Epoch,
-    /// Since when, in kitchen time.
+    /// Kitchen time at which it took charge.
     pub since: Millis,
 }
 
 impl Kitchen {
-    /// Refuses what a tenure proposes after it is over. Clients' and operators' entries carry no epoch.
+    /// Rejects entries from a tenure that has ended. Requests from clients and operators have no epoch.
     pub(super) fn check_epoch(&self, entry: &Entry) -> Result<(), Refusal> {
-        let of_tenure = match entry.command {
+        let needs_epoch = match entry.command {
             Command::RaiseRules { .. }
             | Command::LimitBakes { .. }
             | Command::RecordFacts { .. }
@@ -53,17 +51,17 @@ impl Kitchen {
         match entry.epoch {
             Some(epoch) if epoch == current => Ok(()),
             Some(epoch) => Err(Refusal::StaleEpoch { epoch, current }),
-            None if of_tenure => Err(Refusal::StaleEpoch { epoch: Epoch(0), current }),
+            None if needs_epoch => Err(Refusal::StaleEpoch { epoch: Epoch(0), current }),
             None => Ok(()),
         }
     }
 
-    /// The present epoch; 0 before anyone was ever in charge.
+    /// Returns the current epoch, or 0 if no node has ever been in charge.
     pub fn epoch(&self) -> Epoch {
         self.meta.in_charge.map_or(Epoch(0), |c| c.epoch)
     }
 
-    /// Who is in charge.
+    /// Returns the node in charge.
     pub fn in_charge(&self) -> Option<InCharge> {
         self.meta.in_charge
     }
@@ -76,16 +74,17 @@ impl Kitchen {
             self.meta.born_wall = self.meta.wall.max(1);
         }
         if !gap_measured {
-            self.distrust_the_clock();
+            self.handle_unmeasured_gap();
         }
         self.event(Event::InCharge { node, epoch });
         Ok(Reply::InCharge { epoch })
     }
 
-    /// Nobody measured how long the kitchen stood still: what lay in the open is stale, and what was in an oven must be
-    /// seen baking by this tenure, or it is discarded when its end is reported.
-    fn distrust_the_clock(&mut self) {
-        // The backend may have given its orders to another kitchen meanwhile.
+    /// Handles a downtime of unknown length, for example after a cold start of all replicas. Pizzas that were waiting for their
+    /// next step are discarded as stale. A pizza in an oven is kept only if the oven reports that the bake is still running, or
+    /// reports a measured end time.
+    fn handle_unmeasured_gap(&mut self) {
+        // During the downtime, the backend may have reassigned its orders to other kitchens.
         self.meta.backend.lease_until = self.meta.backend.lease_until.min(self.meta.now);
         for id in self.pizzas.active().keys().copied().collect::<Vec<_>>() {
             let Some(pizza) = self.pizzas.get(&id) else { continue };

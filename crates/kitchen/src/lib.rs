@@ -1,11 +1,11 @@
-//! The kitchen: one replicated state machine. `Kitchen::apply` takes a committed entry and returns what it did.
+//! The kitchen's replicated state machine. `Kitchen::apply` takes a committed entry and returns its effects.
 //!
-//! It is synchronous, total and deterministic: two replicas that have applied the same index are equal, bit for bit.
-//! Nothing here reads a clock, draws an id, writes a log line, uses a float or a hash map, or knows of nodes, brokers and
-//! disks. Who calls it: `raft::state_machine`, and tests and simulations directly.
+//! `apply` is synchronous, total and deterministic: replicas that have applied the same entries have identical states. This crate
+//! uses no clock, random numbers, logging, floats, hash maps or I/O, and knows nothing about nodes, brokers or disks. It is
+//! called by `state_machine` in the `replica` crate, by tests and by simulations.
 //!
-//! Reading order: `pizza` (the state machine of one pizza), `command` and `event` (what goes in and comes out), `schedule`
-//! (what is begun next), `outcome` and `steps` (what follows from a report), `lives` (devices that are lost, stuck or rebooted).
+//! Reading order: `pizza` (the state machine of one pizza), `command` and `event` (input and output), `schedule` (which step
+//! starts next), `outcome` and `steps` (the effects of a report), `liveness` (lost, stuck and rebooted devices).
 
 pub mod backend;
 pub mod command;
@@ -37,7 +37,7 @@ pub use work::{attempt, disputes, outbox};
 pub use access::{NewToken, Role, Token, TokenHash};
 pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
-pub use audit::{Asked, AuditOutcome, AuditRecord};
+pub use audit::{AuditContext, AuditOutcome, AuditRecord};
 pub use brigade_types::{ids, report, vocabulary};
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
@@ -65,96 +65,96 @@ use people::{Incidents, Tokens};
 use table::Table;
 use work::{Attempts, Outbox};
 
-/// What one entry did.
+/// The effects of one entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
-    /// For the proposer.
+    /// Reply to the proposer.
     pub reply: Reply,
-    /// For observers.
+    /// Events for observers.
     pub events: Vec<Event>,
-    /// Rows of the state that changed, but the first one, which every entry changes: see `Kitchen::first_row`.
+    /// Changed rows of the state, except the first row, which changes with every entry: see `Kitchen::first_row`.
     pub rows: Vec<Row>,
-    /// Rows of the archive that changed.
+    /// Changed rows of the archive.
     pub archive: Vec<Row>,
 }
 
-/// What is neither order, pizza nor device: the first row. Every entry changes it, so it is small.
+/// The first row: all state that is not in a table. Every entry rewrites it, so it must stay small.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Meta {
-    /// By which rules apply works.
+    /// Rules version that `apply` follows.
     #[serde(default)]
     pub rules: Rules,
-    /// The replicated time of the last entry.
+    /// Replicated time of the last entry.
     pub now: Millis,
-    /// Wall time of the last entry, for people.
+    /// Wall-clock time of the last entry. For display only.
     pub wall: u64,
     /// Log index of the last entry.
     pub index: u64,
-    /// Who is in charge.
     pub in_charge: Option<InCharge>,
-    /// The kitchen takes no new orders.
+    /// True while the kitchen accepts no new orders.
     pub draining: bool,
-    /// Zones that stand still; the empty name is the whole kitchen.
+    /// Zones on hold. The empty name stands for the whole kitchen.
     pub held_zones: BTreeSet<String>,
-    /// The kitchen's status after the last entry.
+    /// Status after the last entry.
     pub status: KitchenStatus,
-    /// Since when nothing can be cooked.
+    /// Start of the current outage. None while the kitchen can cook.
     #[serde(default)]
     pub out_of_order_since: Option<Millis>,
-    /// The longest start lease that earlier settings allowed: a device may still hold one.
+    /// Longest start lease that earlier settings allowed. A device may still hold a lease of that length.
     #[serde(default)]
     pub lease_ms_max: Millis,
-    /// How many pizzas are open.
+    /// Number of open pizzas.
     pub open_pizzas: u32,
-    /// When something that was put off may be begun.
+    /// Earliest time at which a postponed step can start.
     pub replan_at: Option<Millis>,
-    /// Numbers the attempts to throw something away, whose pizzas are gone from the state.
+    /// Number of the last discard attempt. It is stored here because discarded pizzas are no longer in the state.
     pub discards: u32,
-    /// The last incident's number.
+    /// Number of the last incident.
     pub incidents: u64,
-    /// What is known of the main backend.
+    /// State of the main backend, as known to the kitchen.
     #[serde(default)]
     pub backend: BackendStanding,
-    /// When this kitchen was first in anybody's charge, in wall time: names its outcomes' numbering.
+    /// Wall-clock time at which a node first took charge of this kitchen. The backend uses it to recognize when the outcome
+    /// numbers start again from 1.
     #[serde(default)]
     pub born_wall: u64,
-    /// The last outcome's number in the feed.
+    /// Number of the last outcome in the feed.
     pub feed_last: u64,
-    /// Orders that ended, by end: ready, cancelled, failed, returned.
+    /// Number of closed orders, by result: ready, cancelled, failed, returned.
     pub ended: [u64; 4],
-    /// Orders that were ready when promised, and those that were not.
+    /// Number of orders that were ready on time, followed by the number that were late.
     #[serde(default)]
     pub promises: [u64; 2],
-    /// When the last few pizzas were packed, the latest last.
+    /// Times at which the most recent pizzas were packed, oldest first.
     #[serde(default)]
     pub packed_at: Vec<Millis>,
-    /// Pizzas packed.
+    /// Number of packed pizzas.
     pub packed: u64,
-    /// Pizzas discarded.
+    /// Number of discarded pizzas.
     pub discarded: u64,
-    /// Where the chain of food-safety records ends.
+    /// Head of the chain of food-safety records.
     #[serde(default)]
     pub food: food_safety::Chain,
-    /// The audit log's last number.
+    /// Number of the last record in the audit log.
     #[serde(default)]
     pub audited: u64,
-    /// No oven bakes longer than this. Since rules 3.
+    /// Maximum duration of a bake in any oven. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_ms_max: Option<Millis>,
-    /// How many archived orders were let go.
+    /// Number of orders deleted from the archive.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders_let_go: u64,
-    /// The number of the last of them.
+    /// Number (`Order::number`) of the last order deleted from the archive.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders_let_go_upto: u64,
 }
 
-/// A field that is not written until it is used, so that a row is the same under older rules.
+/// Returns true for a default value. Serde skips such fields, so that rows keep the same bytes under older rules versions.
 fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
 }
 
-/// What a single entry gathers; not part of the state.
+/// Output collected while an entry is being applied. Not part of the state.
 #[derive(Clone, Debug, Default)]
 struct Scratch {
     events: Vec<Event>,
@@ -162,22 +162,20 @@ struct Scratch {
     instructions: u32,
 }
 
-/// A device that failed too often, on record.
+/// Record of a device that has failed too often.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Escalation {
-    /// Which device.
     pub device: DeviceId,
-    /// So many failures …
+    /// Number of failures within `within_ms`.
     pub failures: u32,
-    /// … within so many milliseconds.
     pub within_ms: Millis,
-    /// When, in kitchen time.
+    /// Kitchen time of the escalation.
     pub at: Millis,
-    /// When, for people.
+    /// Wall-clock time of the escalation, for display.
     pub wall: u64,
 }
 
-/// The state machine.
+/// The state machine. Change it only through `apply`.
 #[derive(Clone, Debug, Default)]
 pub struct Kitchen {
     meta: Meta,
@@ -196,7 +194,7 @@ pub struct Kitchen {
     scratch: Scratch,
 }
 
-/// Two kitchens are equal when their rows and what is derived from them are; scratch space does not count.
+/// Compares the rows and everything derived from them, but not `scratch`.
 impl PartialEq for Kitchen {
     fn eq(&self, other: &Self) -> bool {
         self.meta == other.meta
@@ -218,7 +216,7 @@ impl PartialEq for Kitchen {
 impl Eq for Kitchen {}
 
 impl Kitchen {
-    /// Applies one committed entry. Total: a business "no" is a reply, and what is impossible changes nothing.
+    /// Applies a committed entry. This never fails: a refused command changes nothing, and the reply contains the reason.
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
         self.meta.now = self.meta.now.max(entry.at);
         self.meta.wall = entry.wall;
@@ -231,7 +229,7 @@ impl Kitchen {
         if let Some(asked) = &entry.asked {
             self.audit(entry, asked, &reply);
         }
-        self.let_go(archive);
+        self.apply_retention_limits(archive);
         self.settle();
         let rows = self.drain_rows();
         let scratch = std::mem::take(&mut self.scratch);
@@ -265,7 +263,7 @@ impl Kitchen {
             Command::RecordFacts { device, boot: _, facts } => self.record_facts(device, facts),
             Command::RecordReport { device, report } => self.record_report(device, report),
             Command::JudgeDevice { device, life, named } => self.judge_device(device, *life, named),
-            Command::DeadlinesDue => self.meet_deadlines(),
+            Command::DeadlinesDue => self.handle_deadlines(),
             Command::FollowBackend(answer) => self.follow_backend(answer, archive),
             Command::TakeAssignment(assigned) => Ok(self.take_assignment(assigned, archive)),
         }
@@ -309,12 +307,12 @@ impl Kitchen {
         Ok(if changed { Reply::Done } else { Reply::Unchanged })
     }
 
-    /// The replicated time of the last entry.
+    /// Returns the replicated time of the last entry.
     pub fn now(&self) -> Millis {
         self.meta.now
     }
 
-    /// The site's settings.
+    /// Returns the site's settings.
     pub fn settings(&self) -> &Settings {
         static DEFAULT: std::sync::OnceLock<Settings> = std::sync::OnceLock::new();
         self.settings.get(&0).unwrap_or_else(|| DEFAULT.get_or_init(Settings::default))
@@ -324,7 +322,7 @@ impl Kitchen {
         self.scratch.events.push(event);
     }
 
-    /// The next instruction's id: this entry's index and a running number.
+    /// Returns a new instruction ID: the index of this entry and a sequence number.
     fn next_instruction(&mut self) -> InstructionId {
         let id = InstructionId { index: self.meta.index, n: self.scratch.instructions };
         self.scratch.instructions += 1;

@@ -1,4 +1,4 @@
-//! Recipes and settings: data that an operator or the backend changes at run time.
+//! Recipes and settings: configuration that an operator or the backend can change at run time.
 
 use std::collections::BTreeMap;
 
@@ -9,40 +9,40 @@ use super::is_zero;
 use super::refusal::Refusal;
 use super::rules::Rules;
 
-/// The longest span that a recipe may name: four hours, in milliseconds.
+/// Upper limit for each time in a recipe: four hours, in milliseconds.
 pub const SPAN_MS_MAX: Millis = 4 * 3_600_000;
 
-/// How one kind of pizza is made. All spans in milliseconds.
+/// Recipe for one kind of pizza. All times are in milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Recipe {
-    /// Name, as orders use it.
+    /// Name, as used in orders.
     pub id: RecipeId,
-    /// Grows with every change; set by the kitchen.
+    /// Version number. The kitchen increments it with each change.
     #[serde(default)]
     pub version: u32,
-    /// For people.
+    /// Display name.
     pub title: String,
-    /// From dough to topping on a before-oven robot.
+    /// Time that a before-oven robot needs to prepare the pizza, from the dough to the toppings.
     pub prep_ms: Millis,
-    /// Into the oven, or out of it.
+    /// Time to put the pizza into the oven, or to take it out.
     pub transfer_ms: Millis,
-    /// In the oven.
+    /// Time in the oven.
     pub bake_ms: Millis,
-    /// How long a baked pizza may stay in the oven before it burns.
+    /// Time that a baked pizza may stay in the oven before it burns.
     pub window_ms: Millis,
-    /// How long a prepared pizza may wait before its dough is stale.
+    /// Time that a prepared pizza may wait before its dough becomes stale.
     pub stale_ms: Millis,
-    /// Slice and pack on an after-oven robot.
+    /// Time that an after-oven robot needs to slice and pack the pizza.
     pub finish_ms: Millis,
-    /// Name of the oven's program.
+    /// Name of the oven program.
     pub oven_program: String,
-    /// Which steps a camera judges.
+    /// Camera inspections after each step.
     #[serde(default)]
     pub gates: Gates,
 }
 
-/// Which steps wait for a verdict.
+/// Camera inspections after each step. The pizza waits for the verdict.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Gates {
@@ -57,21 +57,21 @@ pub struct Gates {
     pub finish: Gate,
 }
 
-/// What a step does with cameras.
+/// Whether a camera inspects a step, and what happens without a verdict.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Gate {
-    /// No camera judges the step.
+    /// The step is not inspected.
     #[default]
     None,
-    /// A camera judges it; without a verdict the pizza goes on, marked unverified.
+    /// A camera inspects the step. Without a verdict, the pizza continues and is marked as unverified.
     Wanted,
-    /// A camera judges it; without a verdict a person decides.
+    /// A camera inspects the step. Without a verdict, a person decides.
     Required,
 }
 
 impl Recipe {
-    /// The same recipe, `factor` times as fast: device work and food deadlines shrink, nothing else does.
+    /// Returns the same recipe with all times divided by `factor`.
     pub fn sped_up(&self, factor: u64) -> Self {
         let scale = |ms: Millis| (ms / factor.max(1)).max(1);
         Self {
@@ -85,12 +85,12 @@ impl Recipe {
         }
     }
 
-    /// Everything that remains once the pizza is begun, without waiting.
+    /// Returns the time needed to make the pizza from start to finish, without any waiting time.
     pub fn work_ms(&self) -> Millis {
         self.prep_ms + 2 * self.transfer_ms + self.bake_ms + self.finish_ms
     }
 
-    /// Whether a kitchen can cook by it.
+    /// Rejects the recipe if one of its values is out of range.
     pub fn check(&self) -> Result<(), Refusal> {
         let spans = [
             ("prep_ms", self.prep_ms),
@@ -115,10 +115,11 @@ impl Recipe {
     }
 }
 
-/// The menu that a new kitchen starts with. Times of a real line: a wood-oven style pizza in four to seven minutes.
+/// Returns the menu for a new kitchen. The times were taken from a real kitchen, which makes a wood-fired-style pizza in four to
+/// seven minutes.
 pub fn built_in_menu() -> Vec<Recipe> {
     let recipe = |id: &str, title: &str, prep_s: u64, bake_s: u64, finish_s: u64| Recipe {
-        id: id.parse().expect("the menu's ids are ids"),
+        id: id.parse().expect("the built-in recipe IDs are valid"),
         version: 0,
         title: title.to_owned(),
         prep_ms: prep_s * 1_000,
@@ -139,67 +140,70 @@ pub fn built_in_menu() -> Vec<Recipe> {
     ]
 }
 
-/// What is kept in hand for the loss of an after-oven robot.
+/// Precaution against the loss of an after-oven robot. It limits how many pizzas are in the ovens at the same time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum NMinusOne {
-    /// Nothing: ovens are filled as long as every pizza has its exit.
+    /// No precaution: a pizza can be loaded as soon as an exit has been reserved for it.
     Off,
-    /// What is in the ovens can leave them in time without any one robot, onto a shelf if need be.
+    /// If any one robot is lost, the others can still empty the ovens in time. They may put pizzas on a shelf.
     Shelf,
-    /// What is in the ovens can leave them in time without any one robot, and be finished.
+    /// If any one robot is lost, the others can still empty the ovens in time and finish each pizza.
     #[default]
     Strict,
 }
 
-/// What a site decides about its kitchen. Spans in milliseconds.
+/// A site's settings. All times are in milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
-    /// Adopt a device that announces itself at once; otherwise an operator says yes.
+    /// If true, a new device is adopted as soon as it announces itself. Otherwise, an operator must adopt it.
     pub adopt_at_once: bool,
-    /// So many failures within `failure_window_ms` put a device into quarantine and reach the backend.
+    /// Number of failures within `failure_window_ms` after which a device is put into quarantine and the backend is notified.
     pub failures_max: u32,
-    /// See `failures_max`.
+    /// Period over which failures are counted for `failures_max`.
     pub failure_window_ms: Millis,
-    /// The first quarantine; each further one lasts twice as long, up to 32 times.
+    /// Duration of the first quarantine. Each further quarantine lasts twice as long as the one before, up to 32 times the first.
     pub quarantine_ms: Millis,
-    /// How long a start lease holds, counted on the device from its heartbeat.
+    /// Duration of a start lease. Each lease is the response to a heartbeat, and its duration is counted from the time at which
+    /// the device sent that heartbeat.
     pub lease_ms: Millis,
-    /// How long after its last lease a task with `after` may still start.
+    /// How long a device may still start tasks with an `after` condition once its last lease has expired.
     pub orphan_ms: Millis,
-    /// The largest election timeout of the replicas: a margin of every proof by time.
+    /// Longest election timeout of the replicas. It is added as a margin before elapsed time counts as proof that an attempt has
+    /// ended.
     pub election_max_ms: Millis,
-    /// How long an instruction may wait on its device before it expires.
+    /// Time after which a task expires if its device has not started it.
     pub start_within_ms: Millis,
-    /// How long past its watchdog a device may be silent about a task before it counts as stuck.
+    /// Grace period after a task's watchdog timeout. A device that has not reported the end of the task by then is considered
+    /// stuck.
     pub stuck_grace_ms: Millis,
-    /// How long a step waits for a camera that exists but gives no verdict.
+    /// How long a pizza waits for a verdict if a camera is available.
     pub verdict_wait_ms: Millis,
-    /// How long a person has for a pizza whose place is uncertain before it is remade.
+    /// Time that a person has to find a pizza whose location is unknown. After that, the pizza is remade.
     pub uncertain_ms: Millis,
-    /// What must still hold if any one after-oven robot is lost.
+    /// Precaution against the loss of an after-oven robot.
     pub n_minus_one: NMinusOne,
-    /// Shelves on which after-oven robots put a pizza down, and how many slots each has.
+    /// Shelves on which after-oven robots can put pizzas, and the number of slots on each.
     pub shelves: BTreeMap<DeviceId, u8>,
-    /// A pizza may be overtaken by pizzas that are promised up to so much later, where that leaves the ovens less idle.
+    /// A pizza can be overtaken by pizzas whose promised time is at most this much later, if that keeps the ovens busier.
     pub overtake_ms: Millis,
-    /// The promise of an order that names none.
+    /// Default promised time for an order, counted from its acceptance.
     pub promise_ms: Millis,
-    /// An order that could only be ready so long after its promise is refused.
+    /// An order is refused if it is expected to be ready more than this long after its promised time.
     pub admit_late_ms: Millis,
-    /// How many pizzas one order may have.
+    /// Maximum number of pizzas in an order.
     pub pizzas_per_order_max: u32,
-    /// How many pizzas may be open at once.
+    /// Maximum number of open pizzas.
     pub open_pizzas_max: u32,
-    /// How often one item is made before a person decides.
+    /// Number of times that an item is made before a person must decide whether to try again.
     pub remakes_max: u16,
-    /// How long a kitchen that is out of order keeps the backend's orders that are not begun.
+    /// If the kitchen is out of order for this long, it returns the backend orders that it has not started.
     pub return_after_ms: Millis,
-    /// How many orders that ended are kept; 0 keeps all. Since rules 2.
+    /// Number of closed orders to keep. 0 keeps all. Since rules version 2.
     #[serde(skip_serializing_if = "is_zero")]
     pub archive_orders_max: u32,
-    /// How many food-safety records are kept; 0 keeps all. Since rules 2.
+    /// Number of food-safety records to keep. 0 keeps all. Since rules version 2.
     #[serde(skip_serializing_if = "is_zero")]
     pub food_safety_records_max: u32,
 }
@@ -233,17 +237,17 @@ impl Default for Settings {
     }
 }
 
-/// Less than so many orders or records are not kept: whoever ordered must find his order for a while.
+/// Lowest limit that can be set for archived orders and records, so that customers can still look up their recent orders.
 pub const KEPT_MIN: u32 = 100;
 
 impl Settings {
-    /// The rules that first have all of these.
+    /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
         let keeps_all = self.archive_orders_max == 0 && self.food_safety_records_max == 0;
         if keeps_all { Rules::FIRST } else { Rules::RETENTION }
     }
 
-    /// These, without what needs newer rules.
+    /// Returns these settings, but with default values for those that the rules version `rules` does not support.
     pub fn under(&self, rules: Rules) -> Self {
         if self.since() <= rules {
             return self.clone();
@@ -251,7 +255,7 @@ impl Settings {
         Self { archive_orders_max: 0, food_safety_records_max: 0, ..self.clone() }
     }
 
-    /// Whether a kitchen can run by these.
+    /// Rejects the settings if one of their values is out of range.
     pub fn check(&self) -> Result<(), Refusal> {
         let counts = [
             ("failures_max", u64::from(self.failures_max), 1_000),

@@ -1,147 +1,106 @@
-//! A business "no", returned as a value: nothing changed, and the text says what to do.
+//! Reasons why the kitchen refuses a request. A refusal is a normal reply, not an internal error. The refused request changes
+//! nothing, and the text of the refusal says what to do next.
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::{DeviceId, Epoch, Millis, OrderId, PizzaId, RecipeId, TokenId};
 use super::vocabulary::DeviceKind;
 
-/// Why the kitchen said no.
+/// Reason why the kitchen refused a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "refusal", rename_all = "kebab-case")]
 pub enum Refusal {
-    /// The order names a recipe that the menu does not have.
+    /// The order contains a recipe that is not on the menu.
     #[error("recipe {recipe} is not on the menu: see /v1/recipes")]
-    UnknownRecipe {
-        /// The name that was asked for.
-        recipe: RecipeId,
-    },
-    /// The id is taken by an order with another content.
+    UnknownRecipe { recipe: RecipeId },
+    /// Another order with different content already has this ID.
     #[error("order {order} exists with another content: use a new id for a new order")]
-    IdempotencyKeyReused {
-        /// The order that has the id.
-        order: OrderId,
-    },
-    /// No such order, neither open nor archived.
+    IdempotencyKeyReused { order: OrderId },
+    /// No open or archived order has this ID.
     #[error("there is no order {order}")]
-    UnknownOrder {
-        /// The id that was asked for.
-        order: OrderId,
-    },
-    /// Too late to cancel.
+    UnknownOrder { order: OrderId },
+    /// The order can no longer be cancelled.
     #[error("order {order} is {status}: it can't be cancelled any more")]
-    PointOfNoReturn {
-        /// The order.
-        order: OrderId,
-        /// Where it is.
-        status: String,
-    },
-    /// The order can't be collected, as it is not ready.
+    PointOfNoReturn { order: OrderId, status: String },
+    /// The order can't be collected, because it is not ready.
     #[error("order {order} is {status}, not READY: collect it when it is ready")]
-    NotReady {
-        /// The order.
-        order: OrderId,
-        /// Where it is.
-        status: String,
-    },
-    /// No such pizza, neither of an open order nor of an archived one.
+    NotReady { order: OrderId, status: String },
+    /// No open or archived order has a pizza with this ID.
     #[error("there is no pizza {pizza}: an order names its pizzas")]
-    UnknownPizza {
-        /// The id that was asked for.
-        pizza: PizzaId,
-    },
-    /// The pizza is not begun, or out of the kitchen's hands.
+    UnknownPizza { pizza: PizzaId },
+    /// The pizza can't be remade: it has not been started, or its order is finished.
     #[error("pizza {pizza} is {state}: {hint}")]
     NothingToRemake {
-        /// The pizza.
         pizza: PizzaId,
-        /// Where it is, or its order.
+        /// State of the pizza, or of its order.
         state: String,
-        /// What would help.
+        /// Suggestion for the caller.
         hint: String,
     },
-    /// No such device.
+    /// No device has this ID.
     #[error("there is no device {device}: see /v1/devices")]
-    UnknownDevice {
-        /// The id that was asked for.
-        device: DeviceId,
-    },
-    /// The device is in no state for this.
+    UnknownDevice { device: DeviceId },
+    /// The device can't do this in its current state.
     #[error("device {device} is {state}: {hint}")]
     DeviceState {
-        /// The device.
         device: DeviceId,
-        /// Where it is.
         state: String,
-        /// What would help.
+        /// Suggestion for the caller.
         hint: String,
     },
-    /// A device says that it is something else than what was adopted, or claims actions of another kind.
+    /// The device was adopted as one kind of device, but now declares that it is another kind.
     #[error(
         "device {device} was adopted as {adopted} and now says {claimed}: retire it first, or give the new one an id of its own"
     )]
     KindChanged {
-        /// The device.
         device: DeviceId,
-        /// What it was.
+        /// Kind that it declared when it was adopted.
         adopted: DeviceKind,
-        /// What it says it is.
+        /// Kind that it declares now.
         claimed: DeviceKind,
     },
-    /// The kitchen finishes what it has and takes no more.
+    /// The kitchen is draining and accepts no new orders.
     #[error("the kitchen is draining: it takes no new orders")]
     Draining,
-    /// Too much is open.
+    /// Too many pizzas are open.
     #[error("{open} pizzas are open of at most {max}: try again later")]
     CapacityExceeded {
-        /// Pizzas not yet packed.
+        /// Number of open pizzas.
         open: u32,
-        /// The site's limit.
+        /// Limit in the site's settings.
         max: u32,
     },
-    /// So much is open that the order could not be ready in time.
+    /// The order would be ready much later than promised.
     #[error("it would be ready in {} minutes, and is promised in {}: promise more time, or try again later", .ready_in_ms.div_ceil(60_000), .promise_ms.div_ceil(60_000))]
     TooMuchAhead {
-        /// When it would be ready, from now.
+        /// Expected time until the order is ready.
         ready_in_ms: Millis,
-        /// When it should be.
+        /// Promised time until the order is ready.
         promise_ms: Millis,
     },
-    /// The proposer is no longer in charge.
+    /// The tenure in which the command was proposed has ended.
     #[error("epoch {epoch} is over: {current} is in charge")]
     StaleEpoch {
-        /// The proposer's.
+        /// Epoch of the proposer.
         epoch: Epoch,
-        /// The present one.
         current: Epoch,
     },
-    /// No such incident, or it is decided.
+    /// No open incident has this number.
     #[error("there is no open incident {incident}: see /v1/incidents")]
-    UnknownIncident {
-        /// Its number.
-        incident: u64,
-    },
-    /// No such token.
+    UnknownIncident { incident: u64 },
+    /// No token has this ID.
     #[error("there is no token {token}: see /v1/tokens")]
-    UnknownToken {
-        /// The id that was asked for.
-        token: TokenId,
-    },
-    /// The id is taken by a token with another content.
+    UnknownToken { token: TokenId },
+    /// Another token with different content already has this ID.
     #[error("token {token} exists with another content: use a new id for a new token")]
-    TokenKeyReused {
-        /// The token that has the id.
-        token: TokenId,
-    },
-    /// Without it nobody could add a token any more.
+    TokenKeyReused { token: TokenId },
+    /// This is the last admin token that never expires. Revoking it could lock out all administrators.
     #[error("token {token} is the last admin's that never ends: add another one first")]
-    LastAdmin {
-        /// The token.
-        token: TokenId,
-    },
-    /// Something about the request is wrong.
+    LastAdmin { token: TokenId },
+    /// The request is invalid.
     #[error("{what}")]
     Invalid {
-        /// What, and what to do.
+        /// Description of the problem and how to fix it.
         what: String,
     },
 }

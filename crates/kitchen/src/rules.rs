@@ -1,11 +1,12 @@
-//! The replicated version: by which rules apply works. Every release knows those of all releases before it.
+//! The rules version identifies the behaviour of `apply`, and is part of the replicated state. Each release supports the rules
+//! versions of all earlier releases.
 //!
-//! Replicas of two releases apply one log while an upgrade rolls through a kitchen. A release that adds a kind of command, or changes what
-//! apply does with an existing entry, does so under new rules: the old ones hold until the log says otherwise, which the node in charge
-//! proposes once every member's program knows the new ones (`leader::rules`). From that entry on all replicas go by them, and no program
-//! that does not know them may go on.
+//! During a rolling upgrade, replicas running different releases apply the same log. A release that adds a command or changes the
+//! effect of an existing entry must therefore do so under a new rules version. The old version stays in force until a log entry
+//! switches to the new one. The node in charge proposes that entry once every member is running a release that supports the new
+//! version (`leader::rules`). From then on, a node running an older release must stop.
 //!
-//! What belongs to which rules is asked here and in `Command::since`; docs/UPGRADES.md says how a change is added.
+//! `Command::since` returns the rules version that a command needs. docs/operate/replicas.md explains how to add a change.
 
 use std::fmt;
 
@@ -16,19 +17,19 @@ use super::access::Role;
 use super::command::{Command, Directive, Reply};
 use super::event::Event;
 
-/// A number of rules.
+/// Version of the state machine's behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Rules(pub u32);
 
 impl Rules {
-    /// Those of the first release.
+    /// Rules version of the first release.
     pub const FIRST: Self = Self(1);
-    /// The archive lets old orders and records go: `retention`.
+    /// Old orders and food-safety records can be deleted from the archive (`retention`).
     pub const RETENTION: Self = Self(2);
-    /// Doubt counts against the food: measured times, a ceiling for bakes, disputed oven slots, the role `shop`.
+    /// When in doubt, food is discarded. Adds measured times, a limit on baking times, disputed oven slots, and the `shop` role.
     pub const SAFE_FOOD: Self = Self(3);
-    /// The newest that this program knows.
+    /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self::SAFE_FOOD;
 }
 
@@ -45,7 +46,8 @@ impl fmt::Display for Rules {
 }
 
 impl Command {
-    /// The rules that first have this command, as it is filled: under older ones it must not reach the log.
+    /// Returns the oldest rules version that supports this command and the fields that it uses. Under an older version, the
+    /// command must not enter the log.
     pub fn since(&self) -> Rules {
         match self {
             Self::Configure { settings } => settings.since(),
@@ -77,12 +79,13 @@ impl Command {
 }
 
 impl Kitchen {
-    /// The rules that hold.
+    /// Returns the rules version that is in force.
     pub fn rules(&self) -> Rules {
         self.meta.rules
     }
 
-    /// Rules are only raised: what was done under newer ones stays.
+    /// Switches to a newer rules version. This can't be undone, because entries may already have been applied under the new
+    /// version.
     pub(super) fn raise_rules(&mut self, to: Rules) -> Reply {
         if to <= self.meta.rules {
             return Reply::Unchanged;

@@ -1,4 +1,4 @@
-//! Whether the kitchen can cook, and with how much of what it has.
+//! The kitchen's status: whether it can cook, and how many of its devices are up.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,34 +8,33 @@ use super::feed::News;
 use super::recipe::NMinusOne;
 use super::{Action, Device, Kitchen};
 
-/// How many executors of a stage are up, of how many that belong to the kitchen. Ovens and cameras count by lanes.
+/// Capacity of a stage: how many of the kitchen's devices are up. For ovens and cameras, lanes are counted instead of devices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Capacity {
-    /// Can work, or are at work.
+    /// Number of devices or lanes that are working or ready to work.
     pub up: u32,
-    /// Belong to the kitchen.
+    /// Number of devices or lanes that belong to the kitchen.
     pub of: u32,
 }
 
-/// One word for the kitchen.
+/// The kitchen's status as a single word.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum KitchenState {
-    /// Everything is up.
+    /// All devices are up.
     Normal,
-    /// Something is down; orders go on.
+    /// Some devices are down, but the kitchen can still cook.
     Degraded,
-    /// It finishes what it has.
+    /// The kitchen is finishing its open orders and accepts no new ones.
     Draining,
-    /// A stage has no executor: nothing can be cooked.
+    /// A stage has no working device, so nothing can be cooked.
     #[default]
     OutOfOrder,
 }
 
-/// The kitchen's status: recomputed after every entry.
+/// The kitchen's status. It is recomputed after every entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KitchenStatus {
-    /// One word.
     pub state: KitchenState,
     /// Before-oven robots.
     pub prep: Capacity,
@@ -43,15 +42,16 @@ pub struct KitchenStatus {
     pub bake: Capacity,
     /// After-oven robots.
     pub finish: Capacity,
-    /// Cameras' views.
+    /// Camera views.
     pub inspect: Capacity,
-    /// No second after-oven robot is up, where the site wants one in hand: what bakes burns if the one is lost.
+    /// True if only one after-oven robot is up, although the site's settings require a spare one. If that robot is lost, the
+    /// pizzas in the ovens burn.
     #[serde(default)]
     pub without_spare: bool,
 }
 
 impl KitchenStatus {
-    /// The word, with the stages that are short: `OUT_OF_ORDER(bake)`, `DEGRADED(prep 1/2)`.
+    /// Returns the status word and the stages that lack devices, for example `OUT_OF_ORDER(bake)` or `DEGRADED(prep 1/2)`.
     pub fn text(&self) -> String {
         let stages = [("prep", self.prep), ("bake", self.bake), ("finish", self.finish), ("inspect", self.inspect)];
         let list = |picked: Vec<String>, word: &str| {
@@ -75,7 +75,7 @@ impl KitchenStatus {
 }
 
 impl Kitchen {
-    /// The kitchen's status after the last entry.
+    /// Returns the status after the last entry.
     pub fn status(&self) -> KitchenStatus {
         self.meta.status
     }
@@ -92,7 +92,7 @@ impl Kitchen {
             self.meta.out_of_order_since = None;
         }
         let status = status.text();
-        self.tell_backend(News::Kitchen { status: status.clone() });
+        self.queue_backend_news(News::Kitchen { status: status.clone() });
         self.event(Event::KitchenChanged { status });
     }
 
@@ -120,7 +120,7 @@ impl Kitchen {
         status
     }
 
-    /// True when what is begun can also be baked and taken out.
+    /// Returns true if a pizza started now could also be baked and taken out.
     pub(super) fn can_bake_and_finish(&self) -> bool {
         let up = |action| self.devices.values().any(|d| d.is_up() && d.facts.can(action));
         up(Action::Bake) && self.devices.values().any(|d| self.may_take_exits(d))

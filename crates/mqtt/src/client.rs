@@ -1,4 +1,5 @@
-//! One connection: connect, publish, acknowledge, close. The connection's own task lives as long as its `Events`.
+//! A connection to a broker: connect, publish, acknowledge and close. A background task drives the connection until it ends or its
+//! `Events` are dropped.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,24 +15,24 @@ use super::Error;
 use super::events::{Events, Message, run};
 use super::options::{Acks, Options, Publication, Qos, Session};
 
-/// The largest packet that is read, in bytes: `state` may have 16 KiB, with room for its topic.
+/// Maximum size of a received packet, in bytes. A `state` message can have a payload of up to 16 KiB, plus its topic.
 const PACKET_BYTES_MAX: u32 = 64 * 1024;
 
-/// Messages that may be on their way without an acknowledgement.
+/// Maximum number of sent messages that the broker has not acknowledged yet.
 const INFLIGHT_MAX: u16 = 256;
 
-/// One connection to one broker. Dropping it (or its `events`) closes it and drops what is queued.
+/// One connection to one broker. Dropping the client or its `events` closes the connection and discards queued messages.
 #[derive(Debug)]
 pub struct Client {
-    /// Says things.
+    /// Publishes and acknowledges messages.
     pub publisher: Publisher,
-    /// What comes in, in order; ends with `Event::Ended`.
+    /// Events of the connection, in order. The last one is `Event::Ended`.
     pub events: Events,
 }
 
 impl Client {
-    /// Starts to connect. Success and failure come as events; what is published before the connection stands waits in the
-    /// bounded queue. Must be called within a tokio runtime.
+    /// Starts connecting. Success and failure are reported as events. Messages that are published before the connection is established are
+    /// queued, up to `Options::capacity`. Must be called within a Tokio runtime.
     pub fn connect(options: Options) -> Result<Self, Error> {
         let mqtt = mqtt_options(&options)?;
         let client = AsyncClient::builder(mqtt).capacity(options.capacity).try_build();
@@ -43,7 +44,7 @@ impl Client {
         Ok(Self { publisher: Publisher { client, connected }, events: Events::new(receiver, task) })
     }
 
-    /// Says goodbye after what is queued, so that the broker does not publish the will; waits at most this long.
+    /// Sends the queued messages and disconnects, so that the broker does not publish the will. Takes at most twice as long as `timeout`.
     pub async fn close(mut self, timeout: Duration) {
         if self.publisher.client.disconnect_with_timeout(timeout).await.is_ok() {
             let _ = tokio::time::timeout(timeout, async { while self.events.next().await.is_some() {} }).await;
@@ -51,7 +52,7 @@ impl Client {
     }
 }
 
-/// Says things on one connection. Clones share its queue; all of them end with the connection.
+/// Publishes messages on one connection. Clones share the same queue, and stop working when the connection ends.
 #[derive(Clone, Debug)]
 pub struct Publisher {
     client: AsyncClient,
@@ -59,19 +60,20 @@ pub struct Publisher {
 }
 
 impl Publisher {
-    /// Queues a message without waiting. Ok says that it is queued, not that it arrived.
+    /// Queues a message without waiting. `Ok` means that the message is queued, not that the broker has received it.
     pub fn publish(&self, publication: Publication) -> Result<(), Error> {
         let options = publish_options(&publication);
         self.client.try_publish(publication.topic, publication.payload, options).map_err(refused)
     }
 
-    /// Queues a message, waiting for room.
+    /// Queues a message. Waits if the queue is full.
     pub async fn publish_when_room(&self, publication: Publication) -> Result<(), Error> {
         let options = publish_options(&publication);
         self.client.publish(publication.topic, publication.payload, options).await.map_err(refused)
     }
 
-    /// Publishes and waits until the broker has acknowledged it (QoS 1) or it is written out (QoS 0).
+    /// Publishes a message, and waits until the broker has acknowledged it (QoS 1) or until it has been written to the connection
+    /// (QoS 0).
     pub async fn publish_acknowledged(&self, publication: Publication) -> Result<(), Error> {
         let options = publish_options(&publication);
         let tracked = self.client.publish_tracked(publication.topic, publication.payload, options).await;
@@ -79,17 +81,17 @@ impl Publisher {
         notice.wait_completion_async().await.map_err(|error| Error::PublishRefused { why: error.to_string() })
     }
 
-    /// Acknowledges a message that came in under `Acks::Manual`. Nothing to do for QoS 0.
+    /// Acknowledges a message that was received with `Acks::Manual`. Does nothing for QoS 0.
     pub fn ack(&self, message: &Message) -> Result<(), Error> {
         self.client.try_ack(&message.packet).map_err(refused)
     }
 
-    /// Acknowledges a message, waiting for room in the queue.
+    /// Acknowledges a message. Waits if the queue is full.
     pub async fn ack_when_room(&self, message: &Message) -> Result<(), Error> {
         self.client.ack(&message.packet).await.map_err(refused)
     }
 
-    /// True from the broker's CONNACK to the connection's end.
+    /// Returns true while the connection is established.
     pub fn is_connected(&self) -> bool {
         self.connected.load(Ordering::Acquire)
     }
@@ -123,7 +125,7 @@ fn mqtt_options(options: &Options) -> Result<MqttOptions, Error> {
     mqtt.set_keep_alive(u16::try_from(options.keep_alive.as_secs()).unwrap_or(u16::MAX).max(1));
     mqtt.set_connect_timeout(options.connect_timeout);
     mqtt.set_max_packet_size(Some(PACKET_BYTES_MAX));
-    // The library keeps a slot for each and walks them all with every flush; by default there are 65,535.
+    // The library reserves this many slots for unacknowledged messages, and scans all of them at every flush. The default is 65,535.
     mqtt.set_outgoing_inflight_upper_limit(INFLIGHT_MAX);
     let mut network = mqtt.network_options();
     network.set_tcp_nodelay(true);

@@ -1,4 +1,4 @@
-//! What comes in on one connection, and the task that drives it. The first error ends the task: it never reconnects.
+//! Events of one connection, and the task that drives the connection. The task ends at the first error and never reconnects.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,22 +16,22 @@ use super::options::Qos;
 
 /// Something that happened on a connection.
 #[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "nearly every event is a message")]
+#[expect(clippy::large_enum_variant, reason = "nearly all events are messages")]
 pub enum Event {
     /// The broker accepted the connection.
     Connected {
-        /// True if it kept a session for us.
+        /// True if the broker still has a session for this client.
         session_present: bool,
     },
-    /// The broker granted every subscription of the options: from here on silence means something.
+    /// The broker has granted all subscriptions. Messages published before this event may have been missed.
     Subscribed,
-    /// A message came in.
+    /// A message was received.
     Message(Message),
-    /// The connection is over, and so is the client. The last event.
+    /// The connection has ended, and the client can no longer be used. This is the last event.
     Ended(Error),
 }
 
-/// A message that came in.
+/// A received message.
 #[derive(Clone, Debug)]
 pub struct Message {
     pub(super) packet: Publish,
@@ -39,27 +39,26 @@ pub struct Message {
 }
 
 impl Message {
-    /// Where it was published. A topic that is no UTF-8 is empty.
+    /// Returns the topic. It is empty if it was not valid UTF-8.
     pub fn topic(&self) -> &str {
         &self.topic
     }
 
-    /// What it says.
     pub fn payload(&self) -> &Bytes {
         &self.packet.payload
     }
 
-    /// True if the broker had kept it: it may be of any age and proves nothing.
+    /// Returns true if this is a retained message, which can be arbitrarily old.
     pub fn is_retained(&self) -> bool {
         self.packet.retain
     }
 
-    /// True if it may have been delivered before.
+    /// Returns true if the message may have been delivered before.
     pub fn is_repeated(&self) -> bool {
         self.packet.dup
     }
 
-    /// True if it wants an acknowledgement.
+    /// Returns true if the message needs an acknowledgement.
     pub fn wants_ack(&self) -> bool {
         self.packet.pkid != 0
     }
@@ -72,7 +71,7 @@ impl From<Publish> for Message {
     }
 }
 
-/// What comes in on one connection, in order. Dropping it closes the connection.
+/// Events of one connection, in order. Dropping them closes the connection.
 #[derive(Debug)]
 pub struct Events {
     receiver: mpsc::Receiver<Event>,
@@ -84,12 +83,12 @@ impl Events {
         Self { receiver, task }
     }
 
-    /// The next event; None after `Event::Ended`. Cancelling the wait loses nothing.
+    /// Returns the next event, or None after `Event::Ended`. No event is lost if the returned future is dropped.
     pub async fn next(&mut self) -> Option<Event> {
         self.receiver.recv().await
     }
 
-    /// An event that is there already.
+    /// Returns an event if one has already arrived.
     pub fn try_next(&mut self) -> Option<Event> {
         self.receiver.try_recv().ok()
     }
@@ -101,7 +100,7 @@ impl Drop for Events {
     }
 }
 
-/// Drives the connection until it ends. The event loop, and with it all that is queued, is dropped here.
+/// Drives the connection until it ends, and then drops the event loop with all queued messages.
 pub(super) async fn run(
     mut eventloop: EventLoop,
     client: AsyncClient,
@@ -125,7 +124,7 @@ pub(super) async fn run(
             Incoming::SubAck(suback) => granted(&suback, &subscriptions).map(|()| Some(Event::Subscribed)),
             Incoming::Publish(publish) => Ok(Some(Event::Message(publish.into()))),
             Incoming::Disconnect(disconnect) => {
-                Err(Error::Ended { why: format!("the broker said {:?}", disconnect.reason_code) })
+                Err(Error::Ended { why: format!("closed by the broker with reason {:?}", disconnect.reason_code) })
             }
             _ => Ok(None),
         };

@@ -1,8 +1,9 @@
-//! MQTT: a client that ends with its connection, and the embedded broker.
+//! An MQTT client that never reconnects.
 //!
-//! A `Client` is one connection. When it is lost the client ends, and with it everything that waited in its queue: nothing
-//! is sent again on another connection, so nothing queued can speak for a former leader. Who wants to go on connects a new
-//! one. Nothing here knows a topic of ours or decides anything. The only place that names the MQTT libraries.
+//! A `Client` is one connection. When the connection is lost, the client ends and drops all queued messages. It never resends them on
+//! another connection, so messages queued by a former leader are not delivered later. To reconnect, create a new client.
+//!
+//! This crate knows nothing about topics or the kitchen. No other crate uses the MQTT client library directly.
 
 mod client;
 mod events;
@@ -12,40 +13,25 @@ pub use client::{Client, Publisher};
 pub use events::{Event, Events, Message};
 pub use options::{Acks, Options, Publication, Qos, Session};
 
-/// Why a client can't do, or can't go on doing, what it is asked.
+/// An MQTT client error.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// The broker's address can't be understood.
-    #[error("{url:?} is no broker address: use mqtt://host:port")]
-    Address {
-        /// What was given.
-        url: String,
-    },
-    /// The bounded queue is full: the broker takes less than is said.
+    /// The broker's address is not valid.
+    #[error("{url:?} is not a broker address: use mqtt://host:port")]
+    Address { url: String },
+    /// The queue is full, because messages are being published faster than the broker accepts them.
     #[error("the publish queue is full")]
     QueueFull,
-    /// The connection has ended; so has this client.
+    /// The connection has ended, and this client can no longer be used.
     #[error("the connection to the broker has ended: {why}")]
-    Ended {
-        /// What ended it.
-        why: String,
-    },
-    /// The broker is there, and did not let this client in.
-    #[error("the broker does not let this client in: {why}")]
-    Refused {
-        /// What it said.
-        why: String,
-    },
-    /// The broker refused a subscription.
-    #[error("the broker refused to subscribe to {filter:?}")]
-    SubscriptionRefused {
-        /// Which one.
-        filter: String,
-    },
-    /// The broker took the message and refused it.
-    #[error("the broker refused a message: {why}")]
-    PublishRefused {
-        /// What it said.
-        why: String,
-    },
+    Ended { why: String },
+    /// The broker rejected the connection.
+    #[error("the broker rejected this client: {why}")]
+    Refused { why: String },
+    /// The broker rejected a subscription.
+    #[error("the broker rejected the subscription to {filter:?}")]
+    SubscriptionRefused { filter: String },
+    /// The broker rejected a message.
+    #[error("the broker rejected a message: {why}")]
+    PublishRefused { why: String },
 }

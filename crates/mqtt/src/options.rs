@@ -1,4 +1,4 @@
-//! What a connection needs to know: address, identity, will, session, acknowledgements, bounds.
+//! Options for a connection: address, identity, will, session, acknowledgements and limits. Also defines the messages to publish.
 
 use std::time::Duration;
 
@@ -8,36 +8,37 @@ use brigade_net::tls::Dialer;
 
 use super::Error;
 
-/// Options of one connection.
+/// Options for one connection.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// `mqtt://host:port`, without a port 1883; or `mqtts://host:port`, without a port 8883.
+    /// `mqtt://host:port` (default port 1883), or `mqtts://host:port` (default port 8883).
     pub broker: String,
-    /// Whom we trust, where the broker speaks TLS.
+    /// TLS settings, for a broker that uses TLS.
     pub dialer: Dialer,
-    /// Identity at the broker; a second client with the same one throws the first out.
+    /// Client ID. If a second client connects with the same ID, the broker disconnects the first one.
     pub client_id: String,
-    /// User name and password, where the broker asks for them.
+    /// User name and password, if the broker requires them.
     pub credentials: Option<(String, String)>,
-    /// What the broker says for us when the connection is lost without a goodbye.
+    /// Will message, which the broker publishes if the connection ends without a DISCONNECT packet.
     pub will: Option<Publication>,
-    /// Topic filters and their quality of service, subscribed as soon as the connection stands.
+    /// Topic filters with their quality of service. The client subscribes to them as soon as it is connected.
     pub subscriptions: Vec<(String, Qos)>,
-    /// Silence after which the connection counts as lost (one and a half times this at the broker).
+    /// Time without any message after which the client considers the connection lost. The broker waits one and a half times as long.
     pub keep_alive: Duration,
-    /// How long connecting may take.
+    /// Timeout for connecting.
     pub connect_timeout: Duration,
-    /// What the broker keeps for us between connections.
+    /// State that the broker keeps for this client between connections.
     pub session: Session,
-    /// Who acknowledges what comes in.
+    /// How received messages are acknowledged.
     pub acks: Acks,
-    /// Messages that may wait to be sent, and events that may wait to be read. A full queue refuses; full events hold the
-    /// connection back, so that a slow reader is felt by the broker and not by our memory.
+    /// Maximum number of messages in the send queue, and of events in the event queue. If the send queue is full, publishing fails. If the
+    /// event queue is full, the connection stops reading, so that a slow reader slows down the broker instead of using up memory.
     pub capacity: usize,
 }
 
 impl Options {
-    /// Options with a clean session, automatic acknowledgements, 10 s keep-alive, 3 s to connect and room for 1,024.
+    /// Returns options with a clean session, automatic acknowledgements, a keep-alive of 10 s, a connect timeout of 3 s and a capacity of
+    /// 1,024.
     pub fn new(broker: impl Into<String>, client_id: impl Into<String>) -> Self {
         Self {
             broker: broker.into(),
@@ -54,7 +55,7 @@ impl Options {
         }
     }
 
-    /// Host and port of the broker.
+    /// Returns the host and the port of the broker.
     pub(super) fn address(&self) -> Result<(String, u16), Error> {
         let parse = || {
             let plain = self.broker.strip_prefix("mqtt://").map(|address| (address, 1883));
@@ -69,16 +70,16 @@ impl Options {
         parse().ok_or_else(|| Error::Address { url: self.broker.clone() })
     }
 
-    /// True where the broker speaks TLS.
+    /// Returns true if the broker uses TLS.
     pub(super) fn is_secure(&self) -> bool {
         self.broker.starts_with("mqtts://")
     }
 }
 
-/// Quality of service. 2 is not used: it ends at the broker.
+/// Quality of service. Level 2 is not used, because its guarantee ends at the broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Qos {
-    /// Once or never.
+    /// At most once.
     AtMostOnce,
     /// At least once.
     AtLeastOnce,
@@ -90,59 +91,56 @@ impl From<u8> for Qos {
     }
 }
 
-/// What the broker keeps between connections.
+/// State that the broker keeps between connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Session {
-    /// Nothing.
+    /// No state.
     Clean,
-    /// Subscriptions, and messages that come meanwhile, for this long.
+    /// Subscriptions, and messages that arrive while the client is not connected.
     Resume {
-        /// How long after the connection's end.
+        /// Time for which the broker keeps this state after the connection has ended.
         expiry: Duration,
     },
 }
 
-/// Who acknowledges what comes in with quality of service 1.
+/// How messages with quality of service 1 are acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Acks {
-    /// The client, at once.
+    /// The client acknowledges messages as soon as they arrive.
     Automatic,
-    /// The caller, by `Publisher::ack`, once the message's effect is durable.
+    /// The caller acknowledges each message with `Publisher::ack`, once the effect of the message is durable.
     Manual,
 }
 
-/// A message to be published.
+/// A message to publish.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Publication {
-    /// Where.
     pub topic: String,
-    /// What.
     pub payload: Bytes,
-    /// How surely.
     pub qos: Qos,
-    /// Whether the broker keeps it for newcomers.
+    /// Whether the broker keeps the message for later subscribers.
     pub retain: bool,
-    /// How long brokers may keep it before delivery; rounded up to seconds.
+    /// Maximum time that brokers may keep the message before delivery, rounded up to seconds.
     pub expiry: Option<Duration>,
 }
 
 impl Publication {
-    /// A message that is not retained and does not expire.
+    /// Creates a message that is not retained and does not expire.
     pub fn new(topic: impl Into<String>, payload: impl Into<Bytes>, qos: Qos) -> Self {
         Self { topic: topic.into(), payload: payload.into(), qos, retain: false, expiry: None }
     }
 
-    /// The same, retained or not.
+    /// Sets whether the broker keeps the message for later subscribers.
     pub fn retained(self, retain: bool) -> Self {
         Self { retain, ..self }
     }
 
-    /// The same, with an expiry.
+    /// Sets the maximum time that brokers may keep the message before delivery.
     pub fn expiring(self, expiry: Duration) -> Self {
         Self { expiry: Some(expiry), ..self }
     }
 
-    /// The expiry in whole seconds, rounded up: 0 would mean "drop at once".
+    /// Returns the expiry in whole seconds. It is rounded up, because 0 would mean "drop immediately".
     pub(super) fn expiry_s(&self) -> Option<u32> {
         self.expiry.map(|expiry| u32::try_from(expiry.as_millis().div_ceil(1_000)).unwrap_or(u32::MAX).max(1))
     }
@@ -153,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_a_host_and_a_port() {
+    fn url_is_parsed_into_host_and_port() {
         let address = |url: &str| Options::new(url, "x").address();
         assert_eq!(address("mqtt://localhost:18830"), Ok(("localhost".to_owned(), 18830)));
         assert_eq!(address("mqtt://10.0.0.1"), Ok(("10.0.0.1".to_owned(), 1883)));
@@ -164,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn an_expiry_is_never_rounded_to_nothing() {
+    fn expiry_is_rounded_up_to_seconds() {
         let publication = Publication::new("t", "x", Qos::AtMostOnce);
         assert_eq!(publication.clone().expiring(Duration::from_millis(1)).expiry_s(), Some(1));
         assert_eq!(publication.expiring(Duration::from_millis(1_001)).expiry_s(), Some(2));

@@ -1,16 +1,17 @@
-//! Clocks. CLOCK_BOOTTIME counts while the machine sleeps, and no one sets it: spans and leases use it. Wall time is for people.
+//! Clocks. Durations and leases use CLOCK_BOOTTIME, which can't be set and keeps running while the machine is suspended. Wall-clock time
+//! is only for display.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// Milliseconds of CLOCK_BOOTTIME: the same clock for all processes of one machine since it started.
+/// Returns CLOCK_BOOTTIME in milliseconds: the time since the machine started. All processes on a machine share this clock.
 pub fn boottime_ms() -> u64 {
     let t = clock_gettime(ClockId::Boottime);
     t.tv_sec as u64 * 1_000 + t.tv_nsec as u64 / 1_000_000
 }
 
-/// Milliseconds since 1970. May jump; decides nothing.
+/// Returns the wall-clock time in milliseconds since 1970. It may jump, so no decision may depend on it.
 pub fn wall_ms() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |d| d.as_millis() as u64)
 }

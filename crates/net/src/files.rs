@@ -1,19 +1,19 @@
-//! Files that survive a crash: each is complete under its name, or not there.
+//! Writes files atomically, so that a crash never leaves an incomplete file.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-/// Mode of a file that only its owner reads.
+/// Mode of a file that only its owner can read.
 pub const PRIVATE: u32 = 0o600;
-/// Mode of a file that everybody reads.
+/// Mode of a file that everyone can read.
 pub const PUBLIC: u32 = 0o644;
 
-/// Replaces a file, or creates it. The new file has its mode before its content.
+/// Replaces or creates a file. The mode is set before any content is written.
 pub fn replace(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<()> {
     let new = path.with_added_extension("new");
-    // An earlier try may have left a file with another mode.
+    // An earlier call that was interrupted may have left this file behind, with a different mode.
     match fs::remove_file(&new) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -24,13 +24,13 @@ pub fn replace(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<
     rename(&new, path)
 }
 
-/// Gives a synced file its final name.
+/// Renames a file that has already been synced, and syncs its directory.
 pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)?;
-    sync_directory(to.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new(".")))
+    sync_directory(to.parent().filter(|directory| !directory.as_os_str().is_empty()).unwrap_or(Path::new(".")))
 }
 
-/// Makes names that were created, changed or removed in a directory durable.
+/// Syncs a directory, which makes creating, renaming and removing its files durable.
 pub fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replace_keeps_only_the_new_file_with_its_mode() {
+    fn replace_leaves_only_new_file_with_requested_mode() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("admin-token");
         fs::write(&path, "left by a crash").unwrap();
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn replace_fails_without_the_directory() {
+    fn replace_fails_if_directory_is_missing() {
         assert!(replace(Path::new("/no/such/directory/admin-token"), "secret", PRIVATE).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! What every process needs: clocks, secrets, signals, and TLS.
+//! Functions that every process needs: clocks, secrets, signal handling, durable files and TLS.
 
 pub mod clock;
 pub mod files;

@@ -1,22 +1,22 @@
-//! Addresses of loopback for processes that are yet to start, as demo, benchmarks and tests need them.
+//! Reserves loopback addresses for processes that have not started yet. Used by demos, benchmarks and tests.
 //!
-//! An address that was only seen to be free may be another's by the time that its process listens there. So ports come in blocks, and who takes one of a
-//! block holds its first port for as long as the addresses are in use: no other process takes from that block. The blocks lie below the ports that the
-//! system gives to outgoing connections.
+//! It is not enough to check that a port is free, because another process may take it before the intended process does. Ports are therefore
+//! reserved in blocks. To reserve a block, a process listens on the block's first port for as long as it needs the addresses. All blocks
+//! are below the ports that the system uses for outgoing connections.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
-/// The lowest port that is tried.
+/// Lowest port to try.
 const PORT_MIN: u16 = 10_000;
 
-/// Ports of a block. The first one is held.
+/// Number of ports in a block, including the first one, which marks the block as reserved.
 const BLOCK: u16 = 16;
 
-/// How many blocks are tried: each may be taken, or have a port that is in use.
+/// Maximum number of blocks to try. A block may be reserved, or one of its ports may be in use.
 const TRIES: u32 = 1_000;
 
-/// Addresses that are nobody else's until this is dropped.
+/// Reserved addresses. Dropping the claim releases them.
 #[derive(Debug)]
 pub struct Claim {
     addresses: Vec<SocketAddr>,
@@ -24,14 +24,14 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Claims so many addresses, at most 15.
+    /// Reserves `count` addresses, at most 15.
     pub fn of(count: usize) -> io::Result<Self> {
-        let blocks = PORT_MIN / BLOCK..first_outgoing().unwrap_or(32_768).max(PORT_MIN + BLOCK) / BLOCK;
+        let blocks = PORT_MIN / BLOCK..lowest_outgoing_port().unwrap_or(32_768).max(PORT_MIN + BLOCK) / BLOCK;
         let found = (0..TRIES).find_map(|_| Self::block(rand::random_range(blocks.clone()) * BLOCK, count));
-        found.ok_or_else(|| io::Error::new(io::ErrorKind::AddrInUse, "no free ports of loopback were found"))
+        found.ok_or_else(|| io::Error::new(io::ErrorKind::AddrInUse, "no free loopback ports found"))
     }
 
-    /// One address that is the caller's until its process ends.
+    /// Reserves one address until the calling process ends.
     pub fn for_good() -> io::Result<SocketAddr> {
         let claim = Self::of(1)?;
         let address = claim.addresses[0];
@@ -39,12 +39,12 @@ impl Claim {
         Ok(address)
     }
 
-    /// What was claimed.
+    /// Returns the reserved addresses.
     pub fn addresses(&self) -> &[SocketAddr] {
         &self.addresses
     }
 
-    /// The first addresses of a block, if nobody has it and all of them are free.
+    /// Reserves the block that starts at `first`, if the block and its first `count` addresses are free.
     fn block(first: u16, count: usize) -> Option<Self> {
         let listen = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok();
         let held = listen(first)?;
@@ -55,8 +55,8 @@ impl Claim {
     }
 }
 
-/// The first port that the system gives to outgoing connections.
-fn first_outgoing() -> Option<u16> {
+/// Returns the lowest port that the system uses for outgoing connections.
+fn lowest_outgoing_port() -> Option<u16> {
     let range = std::fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range").ok()?;
     range.split_whitespace().next()?.parse().ok()
 }
@@ -68,21 +68,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_two_claims_share_an_address() {
+    fn claims_never_share_addresses() {
         let claims: Vec<Claim> = (0..200).map(|_| Claim::of(9).unwrap()).collect();
         let all: BTreeSet<&SocketAddr> = claims.iter().flat_map(|claim| claim.addresses()).collect();
         assert_eq!(all.len(), 200 * 9);
     }
 
     #[test]
-    fn a_claimed_address_can_be_listened_at() {
+    fn process_can_listen_on_claimed_addresses() {
         let claim = Claim::of(2).unwrap();
         let listeners: Vec<_> = claim.addresses().iter().map(|address| TcpListener::bind(address).unwrap()).collect();
         assert_eq!(listeners.len(), 2);
     }
 
     #[test]
-    fn a_block_is_refused_while_it_is_claimed() {
+    fn claimed_block_cannot_be_claimed_again() {
         let claim = Claim::of(1).unwrap();
         let first = claim.addresses()[0].port() - 1;
         assert!(Claim::block(first, 1).is_none());

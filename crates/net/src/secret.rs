@@ -1,29 +1,29 @@
-//! Secrets: drawn, hashed and compared.
+//! Generates, hashes and compares secrets.
 
 use std::fmt::Write as _;
 
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
-/// A fresh secret of 256 bits from the system's generator, as hexadecimal digits behind this.
+/// Generates a secret of 256 random bits: `prefix`, followed by 64 hexadecimal digits.
 pub fn draw(prefix: &str) -> String {
     let bytes: [u8; 32] = rand::random();
     format!("{prefix}{}", hex(&bytes))
 }
 
-/// SHA-256, as 64 hexadecimal digits. What was drawn of 256 bits needs no slow hash.
+/// Returns the SHA-256 hash as 64 hexadecimal digits. A secret with 256 random bits does not require a slow hash function.
 pub fn digest(text: &str) -> String {
     hex(&Sha256::digest(text.as_bytes()))
 }
 
-/// Whether two digests are the same, in a time that tells nothing of where they differ.
+/// Compares two digests in constant time, so that the duration does not reveal where they differ.
 pub fn is_same(one: &str, other: &str) -> bool {
     one.as_bytes().ct_eq(other.as_bytes()).into()
 }
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::new(), |mut text, byte| {
-        // Writing to a String does not fail.
+        // Writing to a String can't fail.
         let _ = write!(text, "{byte:02x}");
         text
     })

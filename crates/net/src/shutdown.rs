@@ -1,9 +1,9 @@
-//! SIGTERM and SIGINT become a cancelled token; a second one ends the process at once.
+//! Handles SIGTERM and SIGINT: the first signal cancels a token, and a second one ends the process immediately.
 
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
-/// A token that is cancelled by SIGTERM or SIGINT.
+/// Returns a token that is cancelled by SIGTERM or SIGINT.
 pub fn on_signals() -> std::io::Result<CancellationToken> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;

@@ -1,4 +1,4 @@
-//! `cmd` and `all/cmd`: instructions. In memory an op carries what it needs; on the wire `op` and `task` stand side by side.
+//! `cmd` and `all/cmd`: instructions. In memory, an `Op` contains its task; in JSON, `op` and `task` are separate fields.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,53 +10,49 @@ use brigade_types::{Epoch, InstructionId, Lane, Millis};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Wire", into = "Wire")]
 pub struct Cmd {
-    /// Its name, `<idx>-<n>`: the same whenever it is sent again.
+    /// Instruction ID, `<idx>-<n>`. It stays the same when the instruction is sent again.
     pub id: InstructionId,
-    /// The boot that it is meant for.
+    /// Boot ID of the target device. After a reboot, the device has a new boot ID and refuses the instruction.
     pub boot: u64,
-    /// The tenure that sends it.
+    /// Epoch of the tenure in which the instruction was sent.
     pub epoch: Epoch,
-    /// Log index of the decision.
+    /// Index of the log entry that caused the instruction.
     pub idx: u64,
-    /// How long brokers may keep it, in milliseconds.
+    /// How long brokers may keep the message, in milliseconds.
     pub ttl_ms: Millis,
-    /// What shall be done.
     pub op: Op,
 }
 
-/// What a device shall do.
+/// The operation that an instruction requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(
-    clippy::large_enum_variant,
-    reason = "instructions are few and short-lived, and a task is their usual content"
-)]
+#[expect(clippy::large_enum_variant, reason = "instructions are few and short-lived, and most of them contain a task")]
 pub enum Op {
-    /// Start a task, once a lease names this instruction.
+    /// Start a task once a lease lists this instruction.
     TaskStart(TaskStart),
-    /// End a task, as its action's cancel class allows.
+    /// Cancel a task, if the cancel class of its action allows it.
     TaskCancel(Attempt),
-    /// Start nothing, and pause what can be paused.
+    /// Start no new tasks, and pause running tasks that can be paused.
     Hold,
-    /// Go on.
+    /// End a hold.
     Resume,
-    /// Show the whole state.
+    /// Send the complete state.
     StateGet,
-    /// Show who you are.
+    /// Send the facts.
     FactsGet,
     /// Change settings.
     ConfigSet(Setting),
-    /// Test yourself.
+    /// Run a self-test.
     Selftest,
-    /// The end of this attempt is on record: forget it.
+    /// Forget this attempt: the controller has recorded how it ended.
     Ack(Attempt),
-    /// Oven: switch off the heat of this slot, and end a bake that runs there.
+    /// Oven: switch off the heat in this slot, and end any bake in it.
     HeatOff(Lane),
-    /// An op that this version does not know.
+    /// An operation that this protocol version does not define. The device refuses it.
     Unknown(String),
 }
 
 impl Op {
-    /// The name on the wire.
+    /// Returns the name used on the wire.
     pub fn name(&self) -> &str {
         match self {
             Self::TaskStart(_) => "task.start",
@@ -74,107 +70,104 @@ impl Op {
     }
 }
 
-/// One try at a task, by name.
+/// Identifies one attempt at a task.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Attempt {
-    /// The task.
+    /// Task ID.
     pub id: Id,
-    /// Which try, from 1. A new physical try has a new number.
+    /// Attempt number, starting at 1. Each new physical attempt gets a new number.
     pub att: u32,
 }
 
-/// What a `task.start` says.
+/// Content of a `task.start`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskStart {
-    /// Which attempt.
     pub attempt: Attempt,
-    /// Which pizza.
     pub pizza: Id,
-    /// What to do with it.
+    /// Action to perform.
     pub act: Act,
-    /// On which lane of this device.
+    /// Lane on the device.
     pub lane: Lane,
-    /// How.
+    /// Parameters of the action.
     pub params: Params,
-    /// EXPIRED if it has not started by then, in milliseconds from acceptance. Without it, `ttl_ms`.
+    /// Time limit for starting the task, in milliseconds after acceptance. After that, the task becomes EXPIRED. Default: `ttl_ms`.
     pub start_within_ms: Option<Millis>,
-    /// The device ends it by itself after this, in milliseconds from its start. Without it, `max_ms` of facts.
+    /// Time limit for the task, in milliseconds after its start. After that, the device stops the task itself. Default: `max_ms` in the
+    /// facts.
     pub max_ms: Option<Millis>,
-    /// What it waits for before it starts.
+    /// Condition that must be met before the task starts.
     pub after: Option<After>,
 }
 
-/// What a task waits for.
+/// Condition that must be met before a task starts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum After {
-    /// Oven: until its own slot is loaded. `{"ev": "LOADED", "lane": 0}`
+    /// For ovens: the slot has been loaded. Example: `{"ev": "LOADED", "lane": 0}`
     Event {
-        /// Which event.
         ev: Event,
-        /// Which slot.
+        /// Slot of the oven.
         lane: Lane,
     },
-    /// Robot: this long from acceptance. `{"ms": 1000}`
+    /// For robots: a delay has passed since the task was accepted. Example: `{"ms": 1000}`
     Delay {
-        /// In milliseconds.
+        /// Delay in milliseconds.
         ms: Millis,
     },
 }
 
 impl After {
-    /// Until slot `lane` is loaded.
+    /// Returns the condition that slot `lane` has been loaded.
     pub fn loaded(lane: Lane) -> Self {
         Self::Event { ev: Event::Loaded, lane }
     }
 }
 
-/// Events of a device that its own tasks can wait for.
+/// Device events that a task can wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Event {
-    /// The slot is occupied.
+    /// A pizza has been put into the slot.
     Loaded,
 }
 
-/// Settings that `config.set` changes; what is missing stays.
+/// Settings that `config.set` can change. Omitted settings keep their values.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Setting {
-    /// Interval of heartbeats, in milliseconds, 50 to 10,000.
+    /// Heartbeat interval in milliseconds, from 50 to 10,000.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hb_ms: Option<Millis>,
-    /// How long a task accepted with `after` may start after its last lease, in milliseconds, at most 600,000.
+    /// How long a task accepted with `after` may still start after its last lease has ended. At most 600,000 ms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub orphan_ms: Option<Millis>,
 }
 
-/// `all/cmd`: HOLD or RESUME for the kitchen or one zone; a fast path beside the lease's `held`.
+/// `all/cmd`: HOLD or RESUME for the kitchen or one zone. It arrives sooner than the `held` flag of the next lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllCmd {
-    /// Its name.
+    /// Instruction ID.
     pub id: InstructionId,
-    /// The tenure that sends it.
+    /// Epoch of the tenure in which the instruction was sent.
     pub epoch: Epoch,
-    /// Log index of the decision.
+    /// Index of the log entry that caused the instruction.
     pub idx: u64,
-    /// What shall be done.
     pub op: ZoneOp,
-    /// Which zone; without it, the kitchen.
+    /// Zone to hold or resume. None means the whole kitchen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zone: Option<Id>,
 }
 
-/// What an `all/cmd` says.
+/// The operation that an `all/cmd` requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ZoneOp {
-    /// Start nothing, and pause what can be paused.
+    /// Start no new tasks, and pause running tasks that can be paused.
     Hold,
-    /// Go on.
+    /// End a hold.
     Resume,
 }
 
-/// A `cmd` as it stands on the wire.
+/// A `cmd` in its wire format.
 #[derive(Serialize, Deserialize)]
 struct Wire {
     id: InstructionId,
@@ -287,7 +280,7 @@ impl From<Cmd> for Wire {
 }
 
 impl Cmd {
-    /// The attempt that it is about.
+    /// Returns the attempt that the instruction refers to, if any.
     pub fn attempt(&self) -> Option<Attempt> {
         match &self.op {
             Op::TaskStart(task) => Some(task.attempt.clone()),

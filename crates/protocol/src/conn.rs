@@ -1,53 +1,54 @@
-//! `conn` (is the device there?) and `ctl/leader` (who is in charge?): the two retained messages with a will.
+//! `conn` (whether a device is connected) and `ctl/leader` (which node is in charge): the two retained messages that are also used as will
+//! messages.
 
 use serde::{Deserialize, Serialize};
 
 use super::id::boot;
 use brigade_types::{Epoch, NodeId};
 
-/// `conn`: a device's birth, goodbye or will.
+/// `conn`: connection status of a device, sent after connecting, before a deliberate disconnect, and by the broker as the will message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conn {
-    /// Drawn at power-up.
+    /// Boot ID, chosen at random at power-up.
     #[serde(with = "boot")]
     pub boot: u64,
-    /// Counts the connections within this boot. The will carries the same: an older will can arrive after a newer birth.
+    /// Number of this connection, counted since the device booted. The will message has the same number, so receivers can ignore an old
+    /// will that arrives after a newer ONLINE.
     pub n: u64,
-    /// What it says.
     pub st: ConnState,
 }
 
-/// What a `conn` says.
+/// Connection status of a device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum ConnState {
     /// Connected.
     Online,
-    /// Said goodbye.
+    /// Disconnected deliberately.
     Offline,
-    /// The will: the broker lost it.
+    /// Connection lost. The broker publishes this status as the will message.
     Lost,
 }
 
-/// `ctl/leader`: who is in charge.
+/// `ctl/leader`: the node in charge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Leader {
-    /// The tenure.
+    /// Epoch of the node's tenure.
     pub epoch: Epoch,
-    /// The controller replica in charge.
+    /// ID of the controller node in charge.
     pub node: NodeId,
-    /// UP, or DOWN as the will.
+    /// UP while the node is in charge; DOWN once it has stopped or is handing over.
     pub st: LeaderState,
-    /// Addresses of all brokers, `mqtt://host:port`, the preferred one first.
+    /// Addresses of all brokers (`mqtt://host:port`), in order of preference.
     pub brokers: Vec<String>,
 }
 
-/// What a `ctl/leader` says.
+/// Status of the node in charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum LeaderState {
     /// In charge.
     Up,
-    /// Gone, or handing over. Devices ignore it.
+    /// Stopped, or handing over. Devices use only the epoch of such a message.
     Down,
 }

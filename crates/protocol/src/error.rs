@@ -1,46 +1,43 @@
-//! Why a topic or a payload is not understood. Callers count it against the sender; nothing here logs.
+//! Errors from parsing topics and payloads. Callers count the errors for each sender; this crate does not log them.
 
 use super::topic::Leaf;
 
-/// Why a topic or a payload is not understood.
+/// Why a topic or payload could not be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// The topic is none of `brigade/v1/…`.
-    #[error("{topic:?} is no topic of brigade/v1")]
+    /// The topic does not belong to `brigade/v1/…`.
+    #[error("{topic:?} is not a brigade/v1 topic")]
     Topic {
         /// The first characters of the topic.
         topic: String,
     },
-    /// More bytes than this leaf may have.
-    #[error("{leaf} of {bytes} bytes: at most {bytes_max} are allowed")]
+    /// The payload exceeds the size limit of its leaf.
+    #[error("{leaf} has {bytes} bytes, but at most {bytes_max} are allowed")]
     TooLarge {
-        /// Which leaf.
         leaf: Leaf,
-        /// What came.
+        /// Actual size.
         bytes: usize,
-        /// What is allowed.
+        /// Size limit.
         bytes_max: usize,
     },
-    /// Not JSON, or not of the form that the leaf asks for.
+    /// The payload is not valid JSON, or does not have the structure that its leaf requires.
     #[error("{leaf} can't be read: {why}")]
     Form {
-        /// Which leaf.
         leaf: Leaf,
-        /// What is wrong, with the place.
+        /// Description of the error, with its position.
         why: String,
     },
-    /// Another version of the protocol.
-    #[error("{leaf} has version {version}, and this side speaks 1")]
+    /// The payload has an unsupported protocol version.
+    #[error("{leaf} has protocol version {version}, but only version 1 is supported")]
     Version {
-        /// Which leaf.
         leaf: Leaf,
-        /// What `v` says.
+        /// Value of `v`.
         version: u64,
     },
 }
 
 impl Error {
-    /// A short name for counters: `topic`, `too_large`, `form`, `version`.
+    /// Returns the error's kind for metrics: `topic`, `too_large`, `form` or `version`.
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Topic { .. } => "topic",

@@ -1,33 +1,33 @@
-//! One example of every message, for golden files and tests. The same texts stand in docs/device-protocol.md.
+//! One example of every message, for golden files and tests. docs/devices/protocol.md shows the same examples.
 
 use super::*;
 
 fn id(text: &str) -> Id {
-    text.parse().expect("examples have good ids")
+    text.parse().expect("IDs in examples are valid")
 }
 
 fn device(text: &str) -> DeviceId {
-    text.parse().expect("examples have good ids")
+    text.parse().expect("IDs in examples are valid")
 }
 
 fn instruction(index: u64, n: u32) -> InstructionId {
     InstructionId { index, n }
 }
 
-/// The boot of all examples.
+/// Boot ID used in all examples.
 pub const BOOT: u64 = 0x00ab_54a9_8ceb_1f0a;
 
-/// The epoch of all examples: incarnation 1, entry 1000.
+/// Returns the epoch used in all examples: incarnation 1, entry 1000.
 pub fn epoch() -> Epoch {
     Epoch::new(1, 1000)
 }
 
-/// An instruction with this op.
+/// Returns an instruction with this operation.
 pub fn cmd(op: Op) -> Cmd {
     Cmd { id: instruction(1042, 0), boot: BOOT, epoch: epoch(), idx: 1042, ttl_ms: 5_000, op }
 }
 
-/// A task of this action for the pizza `17.0.0`.
+/// Returns a task with this action for the pizza `17.0.0`.
 pub fn task(name: &str, act: Action, params: Params) -> TaskStart {
     TaskStart {
         attempt: Attempt { id: id(&format!("17.0.0-{name}")), att: 1 },
@@ -141,7 +141,8 @@ fn oven_state() -> State {
     }
 }
 
-/// An oven whose bake is over, how hot it was, and when it began and ended, if the device tells.
+/// Returns the state of an oven after a bake, with the measured temperature. `up_ms` contains the start and end of the bake, if the oven
+/// reports them.
 fn baked_state(up_ms: Option<(Millis, Millis)>) -> State {
     let mut state = State { cond: Condition::Idle, cmds: vec![], ..state() };
     state.tasks.truncate(1);
@@ -175,7 +176,7 @@ fn observation() -> Message {
     .into()
 }
 
-/// Every message, with the name of its golden file.
+/// Returns every message with the name of its golden file.
 pub fn all() -> Vec<(&'static str, Message)> {
     use CancelClass::{Always, Never, UntilStart};
     let attempt = Attempt { id: id("17.0.0-prep"), att: 1 };

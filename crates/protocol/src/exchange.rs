@@ -1,11 +1,12 @@
-//! What a kitchen and the main backend say to each other: one exchange, whoever opens the connection.
+//! The protocol between a kitchen and the main backend: one request and one answer, whichever side opens the connection.
 //!
-//! The kitchen's `ExchangeRequest` says what it holds, what happened, and how it is; the backend's `ExchangeAnswer` says what it is to cook, what it
-//! no longer owns, and up to where everything arrived. In pull mode the kitchen POSTs the request and gets the answer; in poll mode
-//! the backend GETs the request from the kitchen's leader and PUTs the answer. docs/backend-protocol.md is the contract in prose.
+//! The kitchen's `ExchangeRequest` lists the orders it holds, their outcomes and its status. The backend's `ExchangeAnswer` lists new
+//! assignments, revoked orders and acknowledged positions. In pull mode, the kitchen POSTs the request and receives the answer. In poll
+//! mode, the backend GETs the request from the kitchen's leader and PUTs the answer. docs/orders/exchange.md specifies the protocol.
 //!
-//! Both sides repeat themselves until they are answered, and absorb what they know already: an exchange that is lost, doubled or answered late does
-//! no harm. Leases count from `as_of`, the kitchen's own time when it wrote the request, so no clock is compared with another one.
+//! Both sides repeat a message until it is acknowledged, and ignore duplicates. A lost, repeated or late exchange therefore does no harm.
+//! Leases start at `as_of`, the time on the kitchen's own clock when it wrote the request, so the clocks of different machines are never
+//! compared.
 
 use std::collections::BTreeMap;
 
@@ -16,122 +17,124 @@ use brigade_types::Millis;
 
 use super::Id;
 
-/// The version of the exchange.
+/// Version of the exchange protocol.
 pub const EXCHANGE_VERSION: u8 = 1;
 
-/// The most outcomes, and the most log lines, in one request. What is more comes with the next one.
+/// Maximum number of outcomes, and maximum number of log lines, in one request. The remaining ones are sent in the next request.
 pub const EXCHANGE_ITEMS_MAX: usize = 500;
 
-/// What a kitchen tells the backend.
+/// Request from a kitchen to the backend.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ExchangeRequest {
-    /// `EXCHANGE_VERSION`.
+    /// Protocol version: 1.
     pub v: u8,
-    /// Names the numbering of `outcomes`: another one means that the kitchen's state was made anew or restored.
+    /// Identifies the series in which `outcomes` are numbered. It changes when the kitchen's state is recreated or restored from a backup.
     pub series: Id,
-    /// The kitchen's own time when this was written, in milliseconds. Means nothing to the backend, which sends it back.
+    /// Time on the kitchen's clock when the request was written, in milliseconds. The backend returns it unchanged and does not interpret
+    /// it.
     #[schema(value_type = u64)]
     pub as_of: Millis,
-    /// All open orders of the backend in this kitchen.
+    /// All open backend orders in this kitchen.
     #[serde(default)]
     pub held: Vec<Held>,
-    /// The number of the first outcome that is not acknowledged yet, or of the next one to come.
+    /// Number of the first unacknowledged outcome. If there are none, the number that the next outcome will have.
     pub first: u64,
-    /// Outcomes from `first` on, without gap; at most `EXCHANGE_ITEMS_MAX`.
+    /// Unacknowledged outcomes, starting with number `first`, without gaps; at most 500.
     #[serde(default)]
     pub outcomes: Vec<Outcome>,
-    /// How the kitchen is, if that is to be told.
+    /// Kitchen status. Omitted if it is unchanged and was sent recently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report: Option<Report>,
-    /// What happened, in order; at most `EXCHANGE_ITEMS_MAX`.
+    /// Log lines, oldest first; at most 500.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub logs: Vec<LogLine>,
-    /// The version of the backend's configuration that the kitchen follows; 0 before the first.
+    /// Version of the backend's configuration that the kitchen uses; 0 if it has none yet.
     #[serde(default)]
     pub configuration: u64,
-    /// Why a part of that version was refused, if one was.
+    /// Reason why the kitchen rejected part of this configuration, if it did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration_refused: Option<String>,
 }
 
-/// An order of the backend that a kitchen has, under one assignment.
+/// A backend order that a kitchen holds, with its assignment number.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 pub struct Held {
-    /// The order.
+    /// Order ID.
     pub order: Id,
-    /// Which assignment of it: the backend counts them, over all kitchens, from 1.
+    /// Assignment number. It starts at 1 and increases by one each time the backend assigns the order to a kitchen.
     pub assignment: u64,
 }
 
-/// Something that the backend must learn; numbered without gap, delivered in order, at least once.
+/// An event that the kitchen must report to the backend. Outcomes are numbered without gaps and delivered in order, at least once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Outcome {
-    /// From 1, in its series.
+    /// Number within the series, starting at 1.
     pub number: u64,
-    /// The kitchen's wall clock in milliseconds since 1970: for people, decides nothing.
+    /// Wall-clock time in the kitchen, in milliseconds since 1970. Informational only.
     pub wall: u64,
-    /// What.
+    /// The event.
     #[serde(flatten)]
     pub news: News,
 }
 
-/// What the backend must learn.
+/// Kinds of events that a kitchen reports as outcomes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(tag = "news", rename_all = "snake_case")]
 pub enum News {
-    /// An order of the backend came to another status.
+    /// The status of a backend order changed.
     Order {
-        /// The order.
+        /// Order ID.
         order: Id,
-        /// Under which assignment.
+        /// Assignment number under which the kitchen held the order.
         assignment: u64,
-        /// Where it is.
+        /// New status.
         status: Progress,
-        /// Why it was cancelled, failed or returned.
+        /// Reason for a cancellation, failure or return.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reason: Option<String>,
     },
-    /// The kitchen came to another status.
+    /// The kitchen's status changed.
     Kitchen {
-        /// NORMAL, DEGRADED(…), DRAINING, OUT_OF_ORDER(…).
+        /// New status: NORMAL, DEGRADED(…), DRAINING or OUT_OF_ORDER(…).
         status: String,
     },
     /// A device failed too often.
     Escalation {
-        /// The device.
+        /// Device ID.
         device: Id,
-        /// So many failures …
+        /// Number of failures.
         failures: u32,
-        /// … within so many milliseconds.
+        /// Period in which the failures happened, in milliseconds.
         #[schema(value_type = u64)]
         within_ms: Millis,
     },
 }
 
-/// How far a kitchen is with an order of the backend.
+/// Progress of a backend order in its kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Progress {
-    /// It is in the kitchen's state.
+    /// The kitchen has stored the order.
     Accepted,
-    /// It is about to be begun: the kitchen begins it once the backend has acknowledged this, and from then on no other kitchen may.
+    /// The kitchen is about to start the order, and is waiting for the backend to acknowledge this. Once the backend has done so, it can't
+    /// move the order to another kitchen.
     Starting,
-    /// At least one pizza is begun.
+    /// At least one pizza has been started.
     InProgress,
-    /// All packed.
+    /// All pizzas are packed.
     Ready,
-    /// Handed out.
+    /// The order has been handed out.
     Collected,
-    /// It was cancelled.
+    /// The order was cancelled.
     Cancelled,
-    /// It can't be made: a person decided so.
+    /// A person decided that the order can't be made.
     Failed,
-    /// The kitchen gives it back, not begun: the backend owns it again.
+    /// The kitchen returned the order before starting it. The backend may assign it again.
     Returned,
 }
 
 impl Progress {
-    /// The word on the wire.
+    /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Accepted => "ACCEPTED",
@@ -146,147 +149,149 @@ impl Progress {
     }
 }
 
-/// How a kitchen is.
+/// Status report of a kitchen.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct Report {
-    /// NORMAL, DEGRADED(prep 1/2), DRAINING, OUT_OF_ORDER(bake).
+    /// Status with details, such as NORMAL, DEGRADED(prep 1/2), DRAINING or OUT_OF_ORDER(bake).
     pub status: String,
-    /// NORMAL, DEGRADED, DRAINING or OUT_OF_ORDER.
+    /// Status without details: NORMAL, DEGRADED, DRAINING or OUT_OF_ORDER.
     pub state: String,
-    /// Executors per stage: prep, bake, finish, inspect.
+    /// Capacity of each stage: `prep`, `bake`, `finish` and `inspect`.
     pub capacity: BTreeMap<String, UpOf>,
-    /// Open orders, local ones included.
+    /// Number of open orders, including local ones.
     pub open_orders: u64,
-    /// Pizzas not yet packed, local ones included.
+    /// Number of pizzas not yet packed, including local ones.
     pub open_pizzas: u64,
-    /// How many pizzas the line can make in an hour, in thousandths; none while a stage has no executor.
+    /// Maximum throughput of the line, in thousandths of a pizza per hour; null while a stage has no available device.
     pub limit_milli_per_hour: Option<u64>,
-    /// How many it makes at present, in thousandths.
+    /// Current throughput, in thousandths of a pizza per hour.
     pub rate_milli_per_hour: Option<u64>,
-    /// The stage that bounds it: prep, ovens or finish.
+    /// Stage that limits the throughput: `prep`, `ovens` or `finish`.
     pub bottleneck: Option<String>,
-    /// When one more pizza of each recipe would be ready. What is not here can't be ordered here at the moment.
+    /// For each recipe, the estimated time until a newly ordered pizza would be ready. Recipes that are not listed can't currently be
+    /// ordered from this kitchen.
     pub quotes: BTreeMap<Id, QuoteMs>,
-    /// Questions that a person must answer.
+    /// Number of questions waiting for a person's answer.
     pub open_incidents: u64,
-    /// Outcomes that wait for the backend.
+    /// Number of outcomes that the backend has not acknowledged.
     pub feed_waiting: u64,
-    /// Counts since the kitchen was new: orders_ready, orders_late, pizzas_packed, pizzas_discarded, …
+    /// Counters since the kitchen was created: orders_ready, orders_late, pizzas_packed, pizzas_discarded, …
     pub statistics: BTreeMap<String, u64>,
-    /// The node in charge.
+    /// ID of the node in charge.
     pub in_charge: Option<u64>,
-    /// The program's version.
+    /// Version of the kitchen's software.
     pub version: String,
 }
 
-/// How many are up, of how many.
+/// Capacity of a stage: its number of robots, oven slots or camera views.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UpOf {
-    /// Can work, or are at work.
+    /// Number of available ones, including those that are busy.
     pub up: u32,
-    /// Belong to the kitchen.
+    /// Total number, including those that are not available.
     pub of: u32,
 }
 
-/// When something would be ready, from now, in milliseconds.
+/// Estimated time until something is ready, in milliseconds from now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct QuoteMs {
-    /// In half of the cases by then.
+    /// Median: the actual time is shorter in 50% of cases.
     #[schema(value_type = u64)]
     pub p50_ms: Millis,
-    /// In 95 of 100 cases by then.
+    /// 95th percentile: the actual time is shorter in 95% of cases.
     #[schema(value_type = u64)]
     pub p95_ms: Millis,
 }
 
-/// A line of a kitchen's log: what one log entry of its replicas caused.
+/// A line from a kitchen's log. Each line results from an entry in the kitchen's Raft log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct LogLine {
-    /// The log index; several lines may share one.
+    /// Index of the Raft log entry; several lines may share it.
     pub index: u64,
-    /// The kitchen's wall clock in milliseconds since 1970.
+    /// Wall-clock time in the kitchen, in milliseconds since 1970.
     pub wall: u64,
-    /// What happened, in one word: order_accepted, device_changed, …
+    /// Event name, such as order_accepted or device_changed.
     pub event: String,
-    /// The order.
+    /// Order ID, if the line is about an order.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
-    /// The device.
+    /// Device ID, if the line is about a device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
-    /// The rest, for people.
+    /// Human-readable description of the event.
     pub text: String,
 }
 
-/// What the backend tells a kitchen.
+/// The backend's answer to a kitchen.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ExchangeAnswer {
-    /// `EXCHANGE_VERSION`.
+    /// Protocol version: 1.
     pub v: u8,
-    /// The request's, sent back.
+    /// The request's `as_of`, returned unchanged.
     #[schema(value_type = u64)]
     pub as_of: Millis,
-    /// How long after `as_of` the kitchen may begin what it holds and what `assignments` name, in milliseconds: the assignment lease.
+    /// Assignment lease: how long after `as_of` the kitchen may start backend orders, in milliseconds. This includes the orders in
+    /// `assignments`.
     #[schema(value_type = u64)]
     pub lease_ms: Millis,
-    /// Outcomes up to this number are kept.
+    /// Number of the last outcome that the backend has stored.
     pub acknowledged: u64,
-    /// Log lines up to this index are kept; none when the request had none.
+    /// Index of the last log line that the backend has stored; omitted if the request contained no log lines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub logs_acknowledged: Option<u64>,
-    /// Orders that are the kitchen's, and that it did not hold when it asked.
+    /// Orders assigned to the kitchen that were missing from the request's `held`.
     #[serde(default)]
     pub assignments: Vec<Assignment>,
-    /// Orders that it held, or spoke of, and that are not its own any more under this assignment: it must not begin them.
+    /// Orders from the request that are no longer assigned to the kitchen under that assignment number. The kitchen must not start them.
     #[serde(default)]
     pub revoked: Vec<Held>,
-    /// Orders that the client takes back, and that the kitchen may have begun.
+    /// Orders that clients have cancelled, but that the kitchen may already have started.
     #[serde(default)]
     pub cancellations: Vec<Cancellation>,
-    /// Recipes and settings, when the kitchen follows an older version.
+    /// Recipes and settings. Sent only if the kitchen uses an older version of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration: Option<Configuration>,
 }
 
-/// An order that a kitchen is to cook.
+/// An order assigned to a kitchen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Assignment {
-    /// The order.
+    /// Order ID.
     pub order: Id,
-    /// Which assignment of it.
+    /// Assignment number.
     pub assignment: u64,
-    /// One recipe for each pizza.
+    /// Recipe IDs, one for each pizza.
     pub items: Vec<Id>,
-    /// Higher goes first; 0 is usual.
+    /// Priority. Orders with higher values are started first; the default is 0.
     pub priority: i8,
-    /// Ready within so many milliseconds from now.
+    /// Time until the order is due, in milliseconds from now.
     #[schema(value_type = u64)]
     pub promise_ms: Millis,
 }
 
-/// An order that the client takes back.
+/// An order that the client cancelled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Cancellation {
-    /// The order.
+    /// Order ID.
     pub order: Id,
-    /// Under which assignment.
+    /// Assignment number.
     pub assignment: u64,
-    /// Why, for the record.
+    /// Reason for the cancellation.
     pub reason: String,
 }
 
-/// What kitchens follow. Recipes and settings have the form of the kitchen's own API, and are checked by the kitchen.
+/// Recipes and settings for a kitchen. The format is the same as in the kitchen's own API. The kitchen validates them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Configuration {
-    /// Grows with every change.
+    /// Version number. It increases with every change.
     pub version: u64,
-    /// Recipes by name: new, or changed. One that is missing stays as it is.
+    /// New or changed recipes by name. Recipes that are not listed stay unchanged.
     #[serde(default)]
     #[schema(value_type = BTreeMap<Id, Object>)]
     pub recipes: BTreeMap<Id, serde_json::Value>,
-    /// Settings that are to be other than they are, by name.
+    /// Changed settings by name.
     #[serde(default)]
     #[schema(value_type = BTreeMap<String, Value>)]
     pub settings: BTreeMap<String, serde_json::Value>,

@@ -1,36 +1,35 @@
-//! `facts`: who a device is and what it can do (VDA 5050's factsheet).
+//! `facts`: a device's identity and capabilities (the counterpart of the factsheet in VDA 5050).
 
 use serde::{Deserialize, Serialize};
 
 use super::id::{Act, Id};
 use brigade_types::{Action, DeviceKind, Lane, Millis};
 
-/// `facts`: who I am and what I can do.
+/// `facts`: a device's identity and capabilities.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Facts {
-    /// What it is.
     pub kind: DeviceKind,
-    /// Maker and type, for people.
+    /// Manufacturer and model, for display.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub model: Option<String>,
-    /// Version of the firmware.
+    /// Firmware version.
     pub fw: String,
-    /// Version of this protocol that it speaks: 1.
+    /// Protocol version that the device speaks: 1.
     pub proto: u8,
-    /// Where it stands; HOLD can name a zone.
+    /// Kitchen zone in which the device is located. A HOLD can apply to a single zone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zone: Option<Id>,
-    /// Its grippers, slots or views, by number.
+    /// Numbers of the device's grippers, slots or camera views.
     pub lanes: Vec<Lane>,
-    /// What it can do.
+    /// Actions that the device supports.
     pub actions: Vec<ActionFacts>,
-    /// Interval of its heartbeats, in milliseconds.
+    /// Heartbeat interval, in milliseconds.
     #[serde(default = "hb_ms_default")]
     pub hb_ms: Millis,
-    /// How long a task accepted with `after` may start after its last lease, in milliseconds.
+    /// How long a task accepted with `after` may still start after its last lease has ended, in milliseconds.
     #[serde(default = "orphan_ms_default")]
     pub orphan_ms: Millis,
-    /// Cameras: which stages they judge (`prep`, `bake`, `finish`).
+    /// Cameras: stages that the camera can inspect (`prep`, `bake`, `finish`).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stages: Vec<Id>,
 }
@@ -44,36 +43,35 @@ fn orphan_ms_default() -> Millis {
 }
 
 impl Facts {
-    /// What it says about this action, if it can do it.
+    /// Returns the facts about this action, if the device supports it.
     pub fn action(&self, action: Action) -> Option<&ActionFacts> {
         self.actions.iter().find(|a| a.name.known() == Some(action))
     }
 }
 
-/// One thing that a device can do.
+/// Facts about one action.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ActionFacts {
-    /// Which action.
     pub name: Act,
-    /// True if doing it twice is the same as doing it once.
+    /// True if the action is idempotent: doing it twice has the same effect as doing it once.
     #[serde(default)]
     pub idem: bool,
-    /// Until when it can be cancelled.
+    /// When the action can be cancelled.
     pub cancel: CancelClass,
-    /// How long it usually takes, in milliseconds.
+    /// Typical duration, in milliseconds.
     pub typ_ms: Millis,
-    /// After how long the device ends it by itself, in milliseconds, where the instruction names nothing else.
+    /// Default time limit, in milliseconds, after which the device stops the action itself. An instruction can set a different limit.
     pub max_ms: Millis,
 }
 
-/// Until when an action can be cancelled.
+/// When an action can be cancelled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum CancelClass {
-    /// At any time: the device stops safely.
+    /// At any time; the device stops safely.
     Always,
-    /// Only while it waits.
+    /// Only before it starts.
     UntilStart,
-    /// Not once it runs, and the device promises to end it: the same as UNTIL_START while it waits.
+    /// Only before it starts, as with UNTIL_START. In addition, the device guarantees to finish the action once it has started.
     Never,
 }

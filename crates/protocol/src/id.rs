@@ -1,6 +1,6 @@
-//! Names on the wire: any id (`Id`), and the name of an action, known or not (`Act`).
+//! Names in messages: IDs (`Id`), and names of actions, including unknown ones (`Act`).
 //!
-//! Devices treat ids of tasks, pizzas and recipes as opaque: only the kitchen knows what is in them.
+//! Devices treat the IDs of tasks, pizzas and recipes as opaque. Only the kitchen interprets them.
 
 use std::fmt;
 use std::str::FromStr;
@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 use brigade_types::ids::{BadId, ID_LENGTH_MAX, is_id};
 use brigade_types::{Action, DeviceId};
 
-/// Any id: 1 to 48 characters of `A-Z a-z 0-9 _ . : -`.
+/// An ID: 1 to 48 characters from the set `A-Z a-z 0-9 _ . : -`.
 // Cheap to clone.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema)]
 #[serde(try_from = "String", into = "String")]
@@ -20,7 +20,7 @@ use brigade_types::{Action, DeviceId};
 pub struct Id(Arc<str>);
 
 impl Id {
-    /// The id as text.
+    /// Returns the ID as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -68,18 +68,18 @@ impl fmt::Debug for Id {
     }
 }
 
-/// The name of an action. A device refuses one that it does not know; a controller ignores it in facts.
+/// Name of an action. Devices refuse unknown actions; controllers ignore them in `facts`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Act {
-    /// One of this version's actions.
+    /// An action that this protocol version defines.
     Known(Action),
-    /// A name that this version does not know.
+    /// An unknown action, for example from a later protocol version.
     Other(Id),
 }
 
 impl Act {
-    /// The action, if this version knows it.
+    /// Returns the action, or None if it is unknown.
     pub fn known(&self) -> Option<Action> {
         match self {
             Self::Known(action) => Some(*action),
@@ -87,7 +87,7 @@ impl Act {
         }
     }
 
-    /// The name on the wire.
+    /// Returns the name used on the wire.
     pub fn as_str(&self) -> &str {
         match self {
             Self::Known(action) => action.as_str(),
@@ -102,7 +102,7 @@ impl From<Action> for Act {
     }
 }
 
-/// A boot: 64 bits in memory, 16 hex digits on the wire. For `#[serde(with = "super::id::boot")]`.
+/// Serializes a boot ID: 64 bits in memory, 16 hex digits on the wire. Use it as `#[serde(with = "super::id::boot")]`.
 pub(super) mod boot {
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
 
@@ -114,6 +114,6 @@ pub(super) mod boot {
         let text = String::deserialize(deserializer)?;
         let is_hex = text.len() == 16 && text.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
         let boot = is_hex.then(|| u64::from_str_radix(&text, 16).ok()).flatten();
-        boot.ok_or_else(|| D::Error::custom("a boot is 16 hex digits in lower case"))
+        boot.ok_or_else(|| D::Error::custom("a boot ID must have 16 lowercase hex digits"))
     }
 }

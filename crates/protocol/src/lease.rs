@@ -1,42 +1,43 @@
-//! `hb` and `lease`: the question "may I start?" and its answer. Short names, as they are sent every second.
+//! `hb` and `lease`: a device's heartbeat requests permission to start tasks, and the lease grants it. Field names are short, because both
+//! messages are sent every second.
 
 use serde::{Deserialize, Serialize};
 
 use super::id::boot;
 use brigade_types::{Epoch, InstructionId, Millis};
 
-/// `hb`: a heartbeat, with a digest of `state`.
+/// `hb`: a heartbeat, with the revision of the latest `state`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Heartbeat {
-    /// The boot.
+    /// Boot ID.
     #[serde(rename = "b", with = "boot")]
     pub boot: u64,
-    /// Running number of heartbeats within this boot.
+    /// Sequence number within this boot.
     #[serde(rename = "s")]
     pub seq: u64,
-    /// `rev` of the present state. One that differs from the last seen makes the controller ask `state.get`.
+    /// `rev` of the latest `state`. If the controller has a different revision, it requests the state with `state.get`.
     #[serde(rename = "r")]
     pub rev: u64,
-    /// Milliseconds since power-up.
+    /// Time since power-up, in milliseconds.
     #[serde(rename = "up")]
     pub up_ms: Millis,
 }
 
-/// `lease`: the answer to one heartbeat.
+/// `lease`: the response to one heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lease {
-    /// The boot that asked.
+    /// Boot ID from the heartbeat.
     #[serde(rename = "b", with = "boot")]
     pub boot: u64,
-    /// The heartbeat that it answers.
+    /// Sequence number from the heartbeat.
     #[serde(rename = "s")]
     pub seq: u64,
-    /// The tenure that answers.
+    /// Epoch of the tenure in which the lease was granted.
     pub epoch: Epoch,
-    /// How long it holds, in milliseconds from when the device SENT that heartbeat.
+    /// Duration in milliseconds, measured from when the device SENT the heartbeat.
     pub l_ms: Millis,
     /// True while the device's zone is on hold.
     pub held: bool,
-    /// The instructions that may start now.
+    /// Instructions that the device is allowed to start now.
     pub open: Vec<InstructionId>,
 }

@@ -1,8 +1,8 @@
-//! The device protocol, version 1: topics and payloads as values, with `encode` and `decode`.
+//! The device protocol, version 1: types for topics and payloads, with `encode` and `decode`.
 //!
-//! Both ends share it: controllers (`leader`), devices (`device`), tools. Nothing here does I/O, reads a clock or panics on
-//! what it is fed. Unknown fields are ignored, unknown `op`s and actions are kept as such, so that a device can refuse them.
-//! docs/device-protocol.md is the contract in prose; tests/golden/protocol/ holds every message.
+//! Controllers (`leader`), devices (`device`) and tools share this crate. It does no I/O, reads no clock and never panics on malformed
+//! input. Unknown fields are ignored. Unknown `op`s and actions are preserved, so that a device can refuse them. docs/devices/protocol.md
+//! specifies the protocol; tests/golden/protocol/ contains an example of every message.
 
 mod cmd;
 mod conn;
@@ -34,16 +34,16 @@ pub use brigade_types::{
     Report, TaskState, Verdict,
 };
 
-/// The version that every `v` field carries.
+/// Protocol version, sent in every `v` field.
 pub const VERSION: u8 = 1;
 
-/// What the device and the controller count on as the length of a start lease, in milliseconds.
+/// Duration of a start lease, in milliseconds. The device and the controller both rely on it.
 pub const LEASE_MS: Millis = 3_000;
 
-/// How long a task accepted with `after` may still start after the end of the last lease that named it, in milliseconds.
+/// Default value of `orphan_ms`: how long a task accepted with `after` may still start after its last lease has ended, in milliseconds.
 pub const ORPHAN_MS: Millis = 10_000;
 
-/// The interval of heartbeats where facts name none, in milliseconds.
+/// Default heartbeat interval, in milliseconds, for devices whose facts don't specify one.
 pub const HEARTBEAT_MS: Millis = 1_000;
 
 #[cfg(test)]

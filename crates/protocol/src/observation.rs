@@ -1,38 +1,36 @@
-//! `obs`: a camera's verdict, early. The verdict itself is the result of an `inspect` task.
+//! `obs`: a camera's early verdict. The final verdict is the result of an `inspect` task.
 
 use serde::{Deserialize, Serialize};
 
 use super::id::Id;
 use brigade_types::{DeviceId, Millis, Verdict};
 
-/// `obs`: what a camera saw. One that names no pizza counts as UNSURE.
+/// `obs`: an observation by a camera. If `pizza` is missing, the verdict is treated as UNSURE.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Observation {
-    /// Named by the camera; the same observation sent twice has one id.
+    /// ID chosen by the camera. A repeated observation keeps its ID.
     pub id: Id,
-    /// Which camera.
     pub cam: DeviceId,
-    /// How long ago it was seen, in milliseconds when it was sent. No wall clock is compared.
+    /// Age of the observation when it was sent, in milliseconds. Unlike a timestamp, an age does not require synchronized clocks.
     pub ago_ms: Millis,
-    /// The device at which it looked.
+    /// ID of the inspected device.
     pub station: Id,
-    /// Which pizza, if it can tell.
+    /// ID of the pizza, if the camera can identify it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pizza: Option<Id>,
-    /// Which stage: `prep`, `bake`, `finish`.
+    /// Inspected stage: `prep`, `bake` or `finish`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<Id>,
-    /// What it thinks.
     pub verdict: Verdict,
-    /// What is wrong, for people and statistics.
+    /// Defect found, for display and statistics.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub defect: Option<Id>,
-    /// How sure it is, in percent, 0 to 100.
+    /// Confidence in percent, 0 to 100.
     pub conf: u8,
 }
 
 impl Observation {
-    /// The verdict that counts.
+    /// Returns the effective verdict: UNSURE if the observation does not identify the pizza.
     pub fn verdict(&self) -> Verdict {
         if self.pizza.is_some() { self.verdict } else { Verdict::Unsure }
     }

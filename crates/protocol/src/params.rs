@@ -1,48 +1,48 @@
-//! Parameters of actions: one flat set of names, and which of them each action needs.
+//! Parameters of actions. All actions share one set of optional fields, and each action requires some of them.
 
 use serde::{Deserialize, Serialize};
 
 use super::id::Id;
 use brigade_types::{Action, DeviceId, Lane, Millis};
 
-/// Parameters of an action. Which are needed, `missing` tells; the rest is left out.
+/// Parameters of an action. Unused parameters are omitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Params {
-    /// How long it shall take, in milliseconds; for a bake, how long it does.
+    /// Duration in milliseconds. It is exact for `bake`, and an estimate for all other actions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ms: Option<Millis>,
-    /// prep, finish: which recipe.
+    /// Recipe to follow (`prep`, `finish`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipe: Option<Id>,
-    /// load, unload, discard: which oven.
+    /// Oven to load, unload or clear (`load`, `unload`, `discard`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oven: Option<DeviceId>,
-    /// load, unload, discard: which slot of that oven; shelve: which place on the shelf.
+    /// Slot of this oven (`load`, `unload`, `discard`), or place on the shelf (`shelve`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slot: Option<Lane>,
-    /// bake: how long after its end the pizza may stay in the slot, in milliseconds.
+    /// How long the pizza may stay in the slot after the bake, in milliseconds (`bake`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
-    /// bake: name of the oven's program.
+    /// Name of the oven program (`bake`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub program: Option<Id>,
-    /// inspect: the device to look at.
+    /// Device that holds the pizza (`inspect`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub station: Option<DeviceId>,
-    /// inspect: the lane of that device.
+    /// Lane of this device (`inspect`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lane: Option<Lane>,
-    /// inspect: which stage is judged (`prep`, `bake`, `finish`).
+    /// Stage to inspect: `prep`, `bake` or `finish` (`inspect`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stage: Option<Id>,
-    /// shelve: which shelf.
+    /// Shelf to use (`shelve`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shelf: Option<Id>,
 }
 
 impl Params {
-    /// The first parameter that this action needs and that is missing.
+    /// Returns the name of the first required parameter that is missing for this action.
     pub fn missing(&self, action: Action) -> Option<&'static str> {
         let oven_slot = [("oven", self.oven.is_some()), ("slot", self.slot.is_some())];
         let needed: &[(&'static str, bool)] = match action {

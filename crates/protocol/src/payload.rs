@@ -1,4 +1,4 @@
-//! `encode` and `decode`: JSON with the version beside the fields, and a limit of bytes for each leaf.
+//! Encodes and decodes payloads: JSON with a version field, and with a size limit for each message type.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -6,13 +6,13 @@ use serde::{Deserialize, Serialize};
 use super::{AllCmd, Cmd, Conn, Error, Facts, Heartbeat, Leader, Leaf, Lease, Observation, State, VERSION};
 use brigade_types::InstructionId;
 
-/// A payload of the protocol: which leaf carries it, and what it may weigh.
+/// A payload type, with its topic and size limit.
 pub trait Payload: Serialize + DeserializeOwned {
-    /// The leaf that carries it.
+    /// Last part of the topic on which the payload is sent.
     const LEAF: Leaf;
-    /// The most bytes that a receiver accepts.
+    /// Maximum size that a receiver accepts, in bytes.
     const BYTES_MAX: usize;
-    /// Whether it carries `v`. Heartbeats and leases do not: they are sent every second.
+    /// Whether the payload has a `v` field. Heartbeats and leases don't, to keep them small: they are sent every second.
     const VERSIONED: bool = true;
 }
 
@@ -24,28 +24,28 @@ macro_rules! payloads {
             $(const VERSIONED: bool = $versioned;)?
         })*
 
-        /// Any message of the protocol.
+        /// A message of any type.
         #[derive(Clone, Debug, PartialEq)]
         pub enum Message {
             $(#[doc = concat!("A `", stringify!($leaf), "`.")] $payload($payload),)*
         }
 
         impl Message {
-            /// The message that these bytes on this leaf are.
+            /// Decodes a message that was received on this leaf.
             pub fn decode(leaf: Leaf, bytes: &[u8]) -> Result<Self, Error> {
                 match leaf {
                     $(Leaf::$leaf => decode::<$payload>(bytes).map(Self::$payload),)*
                 }
             }
 
-            /// The bytes of this message.
+            /// Encodes the message as JSON.
             pub fn encode(&self) -> Vec<u8> {
                 match self {
                     $(Self::$payload(payload) => encode(payload),)*
                 }
             }
 
-            /// The leaf that carries it.
+            /// Returns the leaf on which the message is sent.
             pub fn leaf(&self) -> Leaf {
                 match self {
                     $(Self::$payload(_) => Leaf::$leaf,)*
@@ -85,14 +85,14 @@ struct VersionOnly {
     v: u64,
 }
 
-/// The payload's bytes.
+/// Encodes a payload as JSON, with `v` if its type is versioned.
 pub fn encode<P: Payload>(payload: &P) -> Vec<u8> {
     let bytes =
         if P::VERSIONED { serde_json::to_vec(&Versioned { v: VERSION, payload }) } else { serde_json::to_vec(payload) };
-    bytes.expect("payloads have text keys and no failing serializer")
+    bytes.expect("payloads have string keys, and their serializers never fail")
 }
 
-/// The payload that these bytes are. Never panics, whatever comes.
+/// Decodes a payload. Never panics, even if the input is malformed.
 pub fn decode<P: Payload>(bytes: &[u8]) -> Result<P, Error> {
     let leaf = P::LEAF;
     if bytes.len() > P::BYTES_MAX {
@@ -108,7 +108,7 @@ pub fn decode<P: Payload>(bytes: &[u8]) -> Result<P, Error> {
     serde_json::from_slice(bytes).map_err(form)
 }
 
-/// The id of an instruction that could not be decoded otherwise: what a device needs to answer REJECTED_INVALID.
+/// Extracts the instruction ID from a `cmd` that can't be decoded. A device needs this ID to report REJECTED_INVALID.
 pub fn instruction_id_of(bytes: &[u8]) -> Option<InstructionId> {
     #[derive(Deserialize)]
     struct IdOnly {

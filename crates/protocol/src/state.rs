@@ -1,4 +1,4 @@
-//! `state`: the whole state of a device, cumulative, and its way into the kitchen's `Report`.
+//! `state`: the complete state of a device, and its conversion to the kitchen's `Report`.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,147 +9,138 @@ use brigade_types::{
     TaskReport, TaskState,
 };
 
-/// Characters of `code` that a Report keeps.
+/// Maximum length of `code` in a Report, in characters.
 const CODE_LENGTH_MAX: usize = 48;
-/// Characters of `detail` that a Report keeps.
+/// Maximum length of `detail` in a Report, in characters.
 const DETAIL_LENGTH_MAX: usize = 200;
-/// What a sensor in a kitchen can have measured, in tenths of a degree Celsius: from a deep-freezer to above any oven.
+/// Plausible temperatures in a kitchen, in tenths of a degree Celsius: from a deep freezer to hotter than any oven.
 const TEMPERATURES_DC: std::ops::RangeInclusive<i32> = -500..=10_000;
 
-/// `state`: what the device is, does and holds. What is not in here is over and acknowledged.
+/// `state`: the condition, tasks and content of a device. A task is listed until it has ended and the controller has acknowledged this.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct State {
-    /// Drawn at power-up.
+    /// Boot ID, chosen at random at power-up.
     #[serde(with = "boot")]
     pub boot: u64,
-    /// Grows by one with every change within a boot.
+    /// Revision, which increases by one with every change within a boot.
     pub rev: u64,
-    /// Who may move it.
+    /// Operating mode: whether the controller or a person is allowed to move the device.
     pub mode: Mode,
-    /// How it is.
     pub cond: Condition,
-    /// True while an emergency stop is pressed or not reset.
+    /// True from when an emergency stop is pressed until it is reset.
     pub estop: bool,
-    /// The highest epoch that it has seen.
+    /// Highest epoch that the device has seen.
     pub fence: Fence,
-    /// What is physically on it; lanes that are missing are empty.
+    /// Pizzas that are physically on the device. Lanes that are not listed are empty.
     pub holds: Vec<Hold>,
-    /// Active tasks, and finished ones not yet acknowledged.
+    /// Active tasks, and completed tasks that the controller has not acknowledged yet.
     pub tasks: Vec<TaskLine>,
-    /// What became of the last instructions.
+    /// Results of the latest instructions.
     pub cmds: Vec<InstructionResult>,
-    /// Present errors.
     pub errors: Vec<Fault>,
-    /// Measurements, for people. An oven uses OPC 30200's names.
+    /// Measurements, for display. Ovens use the names from OPC 30200.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub telem: Option<serde_json::Map<String, serde_json::Value>>,
 }
 
-/// The device's memory of controllers.
+/// Protects the device from instructions sent in earlier tenures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fence {
-    /// The highest epoch that it has seen; 0 for none.
+    /// Highest epoch that the device has seen; 0 if none.
     pub epoch: Epoch,
 }
 
-/// What one lane holds.
+/// Content of one lane.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
-    /// Which lane.
     pub lane: Lane,
-    /// Which pizza; `null`: something, I do not know what.
+    /// Pizza in the lane; `null` if the lane is occupied by an unknown pizza.
     pub pizza: Option<Id>,
 }
 
 /// One task in `state`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskLine {
-    /// Which attempt (`id`, `att`).
+    /// Task ID and attempt number (`id`, `att`).
     #[serde(flatten)]
     pub attempt: Attempt,
-    /// Which pizza; unknown where a cancellation came before its task.
+    /// Missing if a cancellation arrived before the task itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pizza: Option<Id>,
-    /// What is done; unknown where a cancellation came before its task.
+    /// Missing if a cancellation arrived before the task itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub act: Option<Act>,
-    /// On which lane.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lane: Option<Lane>,
-    /// How far it is.
     pub st: TaskState,
-    /// How far it is, in percent.
+    /// Progress in percent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pct: Option<u8>,
-    /// Why it failed (WATCHDOG, …), or a camera's verdict (PASS, FAIL, UNSURE).
+    /// Why the task failed (WATCHDOG, …), or a camera's verdict (PASS, FAIL, UNSURE).
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub code: String,
-    /// For people.
+    /// Human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
-    /// The temperature that the task was done at, in tenths of a degree Celsius, once it is over: an oven's mean over the bake (the mean of
-    /// OPC 30200's ActualTemperature), a robot's probe. For the food-safety record; nothing is decided by it.
+    /// Temperature measured by a completed task, in tenths of a degree Celsius: an oven's mean over the bake (the mean of OPC 30200's
+    /// ActualTemperature), or the reading from a robot's probe. It is used only for the food-safety record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// When the task began, in milliseconds since power-up (the clock of `hb.up`). It decides how long a baked pizza may still lie in its
-    /// oven when the report of its bake comes late.
+    /// Time when the task began, in milliseconds since power-up (the same clock as `hb.up`). If a bake is reported late, this time
+    /// determines how much longer the pizza may stay in the oven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_up: Option<Millis>,
-    /// When it ended, on the same clock.
+    /// Time when the task ended, in milliseconds since power-up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_up: Option<Millis>,
 }
 
-/// What became of one instruction.
+/// Result of one instruction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InstructionResult {
-    /// Which one.
     pub id: InstructionId,
-    /// What became of it.
     pub res: CommandResult,
 }
 
-/// One present error.
+/// A current error of the device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fault {
-    /// OVERDUE, OVER_TEMPERATURE, …
+    /// Error code: OVERDUE, OVER_TEMPERATURE, …
     pub code: String,
-    /// How bad.
     pub lvl: Level,
-    /// At which task.
+    /// ID of the affected task, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub task: Option<Id>,
-    /// For people.
+    /// Human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
 }
 
-/// How bad an error is. VDA 5050's levels.
+/// Severity of an error, using the levels of VDA 5050.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Level {
-    /// It goes on.
+    /// The device continues.
     Warning,
-    /// It goes on, and a person should look soon.
+    /// The device continues, but a person should check it soon.
     Urgent,
-    /// The task can't go on.
+    /// The task can't continue.
     Critical,
-    /// The device can't go on.
+    /// The device can't continue.
     Fatal,
 }
 
-/// A state as the kitchen records it, and how much of it was foreign.
+/// A device's state in the form that the kitchen records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reported {
-    /// What the kitchen records.
     pub report: Report,
-    /// Tasks whose ids are none of the kitchen's; they were left out.
+    /// Number of tasks that were omitted because the kitchen did not assign their IDs.
     pub foreign_tasks: usize,
 }
 
 impl State {
-    /// The state as the kitchen records it. Tasks with foreign ids are left out and counted; what a lane holds under a
-    /// foreign id is "something".
+    /// Converts the state to the form that the kitchen records. Tasks whose IDs the kitchen did not assign are omitted and counted. Pizzas
+    /// with such IDs become `Content::Unknown`.
     pub fn to_report(&self) -> Reported {
         let tasks: Vec<TaskReport> = self.tasks.iter().filter_map(TaskLine::to_report).collect();
         let foreign_tasks = self.tasks.len() - tasks.len();
@@ -185,7 +176,8 @@ impl TaskLine {
             state: self.st,
             code: shortened(&self.code, CODE_LENGTH_MAX),
             detail: shortened(&self.detail, DETAIL_LENGTH_MAX),
-            // A broken sensor must neither stop the line nor get into the record.
+            // A broken sensor must not interrupt production, so an implausible temperature is dropped and the report is accepted. The
+            // food-safety record must not contain such values.
             temp_dc: self.temp_dc.filter(|dc| self.st.is_over() && TEMPERATURES_DC.contains(dc)),
             ages: None,
         })
@@ -193,7 +185,7 @@ impl TaskLine {
 }
 
 impl Fault {
-    /// The pizza that an OVERDUE error names by its bake.
+    /// Returns the pizza that an OVERDUE error refers to, derived from the ID of the bake task.
     fn overdue_pizza(&self) -> Option<PizzaId> {
         let task: TaskId = self.task.as_ref().filter(|_| self.code == "OVERDUE")?.as_str().parse().ok()?;
         Some(task.pizza)

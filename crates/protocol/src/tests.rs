@@ -1,4 +1,4 @@
-//! Golden files of every message, what is refused, and decoders under arbitrary bytes.
+//! Compares messages with their golden files, and tests that decoders reject malformed input and never panic.
 
 use std::path::PathBuf;
 
@@ -18,9 +18,9 @@ fn value_of(message: &Message) -> Value {
     serde_json::from_slice(&message.encode()).unwrap()
 }
 
-/// With BRIGADE_GOLDEN=write in the environment the files are written instead of compared.
+/// Set BRIGADE_GOLDEN=write to update the golden files.
 #[test]
-fn every_message_is_as_its_golden_file_says() {
+fn messages_match_golden_files() {
     for (name, message) in examples::all() {
         let value = value_of(&message);
         if std::env::var_os("BRIGADE_GOLDEN").is_some_and(|mode| mode == "write") {
@@ -33,8 +33,8 @@ fn every_message_is_as_its_golden_file_says() {
 }
 
 #[test]
-fn every_example_in_the_document_is_a_golden_message() {
-    let text = include_str!("../../../docs/device-protocol.md");
+fn documented_examples_match_golden_messages() {
+    let text = include_str!("../../../docs/devices/protocol.md");
     let blocks = text.split("```json\n").skip(1).map(|rest| rest.split("```").next().unwrap());
     let values: Vec<Value> =
         blocks.flat_map(|block| serde_json::Deserializer::from_str(block).into_iter().map(Result::unwrap)).collect();
@@ -55,7 +55,7 @@ fn unknown_fields_are_ignored() {
 }
 
 #[test]
-fn unknown_ops_and_actions_are_kept_so_that_a_device_can_refuse_them() {
+fn decoding_preserves_unknown_ops_and_actions() {
     let mut value = value_of(&examples::cmd(Op::Hold).into());
     value["op"] = json!("dance");
     let cmd: Cmd = decode(value.to_string().as_bytes()).unwrap();
@@ -70,7 +70,7 @@ fn unknown_ops_and_actions_are_kept_so_that_a_device_can_refuse_them() {
 }
 
 #[test]
-fn what_is_malformed_is_refused_with_the_reason() {
+fn decoding_malformed_cmd_returns_reason() {
     let good =
         || value_of(&examples::cmd(Op::TaskStart(examples::task("prep", Action::Prep, Params::default()))).into());
     let changed = |change: &dyn Fn(&mut Value)| {
@@ -105,10 +105,10 @@ fn changed_text(mut value: Value, field: &str, to: Value) -> String {
 }
 
 #[test]
-fn a_state_becomes_a_report_without_its_foreign_tasks() {
+fn to_report_omits_tasks_with_foreign_ids() {
     let Some((_, Message::State(mut state))) = examples::all().into_iter().find(|(name, _)| *name == "state-robot")
     else {
-        panic!("there is an example of a state")
+        panic!("the example state-robot is missing")
     };
     state.tasks[1].attempt.id = "somebody-elses".parse().unwrap();
     state.tasks[0].detail = "x".repeat(1_000);
@@ -122,18 +122,18 @@ fn a_state_becomes_a_report_without_its_foreign_tasks() {
 }
 
 #[test]
-fn a_temperature_is_kept_once_its_task_is_over_and_where_a_sensor_can_have_measured_it() {
+fn to_report_keeps_only_plausible_final_temperatures() {
     let Some((_, Message::State(mut state))) =
         examples::all().into_iter().find(|(name, _)| *name == "state-oven-baked")
     else {
-        panic!("there is an example of a bake that is over")
+        panic!("the example state-oven-baked is missing")
     };
     let mut kept = |st: TaskState, temp_dc: Option<i32>| {
         (state.tasks[0].st, state.tasks[0].temp_dc) = (st, temp_dc);
         state.to_report().report.tasks[0].temp_dc
     };
     assert_eq!(kept(TaskState::Finished, Some(3184)), Some(3184));
-    assert_eq!(kept(TaskState::Finished, None), None, "firmware that measures nothing is as good as before");
+    assert_eq!(kept(TaskState::Finished, None), None, "the temperature is optional");
     assert_eq!(kept(TaskState::Running, Some(3184)), None);
     for (dc, is_kept) in [(-501, false), (-500, true), (10_000, true), (10_001, false), (i32::MAX, false)] {
         assert_eq!(kept(TaskState::Failed, Some(dc)).is_some(), is_kept, "{dc}");
@@ -141,16 +141,16 @@ fn a_temperature_is_kept_once_its_task_is_over_and_where_a_sensor_can_have_measu
 }
 
 #[test]
-fn an_observation_without_a_pizza_counts_as_unsure() {
+fn verdict_is_unsure_if_observation_has_no_pizza_id() {
     let Some((_, Message::Observation(mut seen))) = examples::all().into_iter().find(|(name, _)| *name == "obs") else {
-        panic!("there is an example of an observation")
+        panic!("the example obs is missing")
     };
     assert_eq!(seen.verdict(), Verdict::Fail);
     seen.pizza = None;
     assert_eq!(seen.verdict(), Verdict::Unsure);
 }
 
-/// A message of the examples with some bytes replaced, cut or doubled.
+/// Generates messages from the examples, with random bytes replaced, inserted, removed or repeated.
 fn mutated() -> impl Strategy<Value = Vec<u8>> {
     let count = examples::all().len();
     (0..count, proptest::collection::vec((any::<usize>(), any::<u8>(), 0..4u8), 0..6)).prop_map(|(which, edits)| {
@@ -170,7 +170,7 @@ fn mutated() -> impl Strategy<Value = Vec<u8>> {
 
 proptest! {
     #[test]
-    fn no_decoder_panics_on_arbitrary_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..600)) {
+    fn decoding_arbitrary_bytes_never_panics(bytes in proptest::collection::vec(any::<u8>(), 0..600)) {
         for leaf in LEAVES {
             let _ = Message::decode(leaf, &bytes);
         }
@@ -178,7 +178,7 @@ proptest! {
     }
 
     #[test]
-    fn what_a_decoder_accepts_of_a_mutated_message_survives_another_round(bytes in mutated()) {
+    fn decoded_mutated_message_round_trips(bytes in mutated()) {
         for leaf in LEAVES {
             if let Ok(message) = Message::decode(leaf, &bytes) {
                 let again = message.encode();
@@ -188,7 +188,7 @@ proptest! {
     }
 
     #[test]
-    fn no_topic_parser_panics(name in "(brigade/v1/)?[ -~/+#]{0,60}") {
+    fn parsing_arbitrary_topic_never_panics(name in "(brigade/v1/)?[ -~/+#]{0,60}") {
         let _ = Topic::parse(&name);
     }
 }

@@ -1,4 +1,4 @@
-//! Topics: `brigade/v1/{kitchen}/{device}/{leaf}`, `…/ctl/leader`, `…/all/cmd`, built and parsed.
+//! Builds and parses topics: `brigade/v1/{kitchen}/{device}/{leaf}`, `…/ctl/leader`, `…/all/cmd`.
 
 use std::fmt;
 
@@ -6,38 +6,38 @@ use super::error::Error;
 use super::id::Id;
 use brigade_types::DeviceId;
 
-/// The last part of a topic: which payload it carries.
+/// Last part of a topic, which determines the payload type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Leaf {
-    /// Device: ONLINE, OFFLINE, LOST. Retained, and the will.
+    /// From a device: ONLINE, OFFLINE or LOST. Retained; also used as the will message.
     Conn,
-    /// Device: who I am and what I can do. Retained.
+    /// From a device: identity and capabilities. Retained.
     Facts,
-    /// Device: the whole state. Retained.
+    /// From a device: the complete state. Retained.
     State,
-    /// Device: heartbeat, asks for a lease.
+    /// From a device: a heartbeat, which requests a lease.
     Hb,
-    /// Camera: a verdict, early.
+    /// From a camera: an observation with an early verdict.
     Obs,
-    /// Controller: these instructions may start.
+    /// From the controller: the instructions that the device is allowed to start.
     Lease,
-    /// Controller: one instruction. Never retained.
+    /// From the controller: one instruction. Never retained.
     Cmd,
-    /// Controller, to all: HOLD and RESUME.
+    /// From the controller to all devices: HOLD and RESUME.
     AllCmd,
-    /// Controller, to all: who is in charge. Retained, and the will.
+    /// From the controller to all devices: the node in charge. Retained; also used as the will message.
     Leader,
 }
 
 impl Leaf {
-    /// The leaves that stand under a device.
+    /// Leaves of a device's own topics.
     pub const OF_DEVICE: [Self; 7] =
         [Self::Conn, Self::Facts, Self::State, Self::Hb, Self::Obs, Self::Lease, Self::Cmd];
 
-    /// The leaves that devices write and controllers read.
+    /// Leaves that devices publish and controllers subscribe to.
     pub const FROM_DEVICE: [Self; 5] = [Self::Conn, Self::Facts, Self::State, Self::Hb, Self::Obs];
 
-    /// The last part of the topic.
+    /// Returns the last part of the topic.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Conn => "conn",
@@ -51,7 +51,7 @@ impl Leaf {
         }
     }
 
-    /// Quality of service: heartbeats and leases are worth nothing when late, all else is said at least once.
+    /// Returns the MQTT quality of service. Late heartbeats and leases are useless, so they use 0; all others use 1 (at least once).
     pub fn qos(self) -> u8 {
         match self {
             Self::Hb | Self::Lease => 0,
@@ -59,7 +59,7 @@ impl Leaf {
         }
     }
 
-    /// Whether the broker keeps the last one for newcomers.
+    /// Returns whether the broker retains the last message for new subscribers.
     pub fn retain(self) -> bool {
         match self {
             Self::Conn | Self::Facts | Self::State | Self::Leader => true,
@@ -74,10 +74,9 @@ impl fmt::Display for Leaf {
     }
 }
 
-/// A topic of the protocol.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Topic {
-    /// A leaf of one device.
+    /// Topic of one device.
     Device(DeviceId, Leaf),
     /// `all/cmd`.
     All,
@@ -86,7 +85,7 @@ pub enum Topic {
 }
 
 impl Topic {
-    /// Which payload it carries.
+    /// Returns the leaf, which determines the payload type.
     pub fn leaf(&self) -> Leaf {
         match self {
             Self::Device(_, leaf) => *leaf,
@@ -95,7 +94,7 @@ impl Topic {
         }
     }
 
-    /// The topic's name within this kitchen.
+    /// Returns the full topic name for this kitchen.
     pub fn name(&self, kitchen: &Id) -> String {
         match self {
             Self::Device(device, leaf) => format!("brigade/v1/{kitchen}/{device}/{leaf}"),
@@ -104,7 +103,7 @@ impl Topic {
         }
     }
 
-    /// Takes a topic's name apart, into the kitchen and the topic.
+    /// Parses a topic name into the kitchen and the topic.
     pub fn parse(name: &str) -> Result<(Id, Self), Error> {
         let parse = || {
             let mut parts = name.strip_prefix("brigade/v1/")?.split('/');
@@ -125,13 +124,13 @@ impl Topic {
     }
 }
 
-/// What a controller subscribes to: all that devices say, and who is in charge.
+/// Returns the topic filters for a controller: all messages from devices, and `ctl/leader`.
 pub fn controller_filters(kitchen: &Id) -> Vec<String> {
     let of_devices = Leaf::FROM_DEVICE.iter().map(|leaf| format!("brigade/v1/{kitchen}/+/{leaf}"));
     of_devices.chain([Topic::Leader.name(kitchen)]).collect()
 }
 
-/// What a device subscribes to: its instructions and leases, `all/cmd` and `ctl/leader`.
+/// Returns the topic filters for a device: its instructions and leases, `all/cmd` and `ctl/leader`.
 pub fn device_filters(kitchen: &Id, device: &DeviceId) -> Vec<String> {
     let own = |leaf| Topic::Device(device.clone(), leaf).name(kitchen);
     vec![own(Leaf::Cmd), own(Leaf::Lease), Topic::All.name(kitchen), Topic::Leader.name(kitchen)]
@@ -142,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn topics_survive_their_names() {
+    fn topic_name_round_trips() {
         let kitchen: Id = "k1".parse().unwrap();
         let device: DeviceId = "robot1".parse().unwrap();
         let of_device = Leaf::OF_DEVICE.map(|leaf| Topic::Device(device.clone(), leaf));
@@ -152,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn foreign_topics_are_refused() {
+    fn parsing_invalid_topic_fails() {
         for name in [
             "",
             "brigade/v1/k/d",

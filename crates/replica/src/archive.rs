@@ -1,6 +1,7 @@
-//! The archive of finished orders: what apply sees of it, and pages of it for readers.
+//! The archive contains closed orders, food-safety records and the audit log. This module provides the view that is
+//! used while entries are being applied, and pages of rows for readers.
 //!
-//! Rows come from entries only, so that all replicas hold the same. Nothing here keeps rows in memory beyond one batch.
+//! Rows change only through log entries, so all replicas store the same archive. At most one batch of rows is in memory.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -14,11 +15,11 @@ use super::store::{ARCHIVE, Store};
 /// A row of the archive: key and value.
 pub type ArchiveRow = (Vec<u8>, Vec<u8>);
 
-/// The archive during apply: the rows of the batch that is being built lie over those of the database.
+/// The archive as seen by entries that are being applied: the rows in the database, overlaid with the changes of the current batch.
 pub(crate) struct Overlay<'a> {
     store: &'a Store,
     rows: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
-    /// `Archive::get` can't fail; apply asks for this before it writes or answers anything.
+    /// The error of a failed read. `Archive::get` and `next` can't return errors, so the error is kept here, and checked before anything is written.
     failed: RefCell<Option<io::Error>>,
 }
 
@@ -27,12 +28,12 @@ impl<'a> Overlay<'a> {
         Self { store, rows: BTreeMap::new(), failed: RefCell::new(None) }
     }
 
-    /// Later entries of the batch see these.
+    /// Makes these rows visible to later entries of the batch.
     pub fn add(&mut self, rows: Vec<Row>) {
         self.rows.extend(rows.into_iter().map(|row| (row.key, row.value)));
     }
 
-    /// The error of an earlier `get`.
+    /// Returns an error if an earlier read failed.
     pub fn failure(&self) -> io::Result<()> {
         self.failed.take().map_or(Ok(()), Err)
     }
@@ -53,9 +54,9 @@ impl Archive for Overlay<'_> {
         let mut after = after.to_vec();
         loop {
             let stored = self.stored_next(&after);
-            let behind = (Bound::Excluded(after.as_slice()), Bound::Unbounded);
-            let laid = self.rows.range::<[u8], _>(behind).next();
-            match (stored, laid) {
+            let later = (Bound::Excluded(after.as_slice()), Bound::Unbounded);
+            let changed = self.rows.range::<[u8], _>(later).next();
+            match (stored, changed) {
                 (Some(stored), Some((key, _))) if stored.0 < *key => return Some(stored),
                 (_, Some((key, Some(value)))) => return Some((key.clone(), value.clone())),
                 // Deleted in this batch.
@@ -67,7 +68,7 @@ impl Archive for Overlay<'_> {
 }
 
 impl Overlay<'_> {
-    /// The first row of the database behind a key.
+    /// Returns the first row in the database after a key.
     fn stored_next(&self, after: &[u8]) -> Option<ArchiveRow> {
         page(self.store, Some(after), 1).map(|rows| rows.into_iter().next()).unwrap_or_else(|error| {
             self.failed.replace(Some(error));
@@ -76,14 +77,14 @@ impl Overlay<'_> {
     }
 }
 
-/// At most `limit` rows behind `after`, in key order.
+/// Returns at most `limit` rows after key `after`, in key order.
 pub(crate) fn page(store: &Store, after: Option<&[u8]>, limit: usize) -> io::Result<Vec<ArchiveRow>> {
     let from = after.map_or(vec![], |key| [key, &[0]].concat());
     let rows = store.scan(ARCHIVE, from, None).take(limit);
     rows.map(|row| row.map(|(key, value)| (key.into_vec(), value.into_vec()))).collect()
 }
 
-/// At most `limit` rows before `before`, the last first.
+/// Returns at most `limit` rows before key `before`, in reverse key order.
 pub(crate) fn page_back(store: &Store, before: Option<&[u8]>, limit: usize) -> io::Result<Vec<ArchiveRow>> {
     let rows = store.scan_back(ARCHIVE, before.map(<[u8]>::to_vec)).take(limit);
     rows.map(|row| row.map(|(key, value)| (key.into_vec(), value.into_vec()))).collect()
@@ -97,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_next_row_is_the_first_of_database_and_batch_that_is_not_deleted() {
+    fn next_merges_batch_and_skips_deleted_rows() {
         let dir = tempfile::tempdir().unwrap();
         let store = Store::open(&dir.path().join("db"), true, Fatal::default()).unwrap();
         let mut stored = WriteBatch::default();
@@ -107,11 +108,11 @@ mod tests {
         store.write(stored).unwrap();
         let mut overlay = Overlay::new(&store);
         let row = |key: &str, value: Option<&str>| Row { key: key.into(), value: value.map(|v| v.as_bytes().to_vec()) };
-        overlay.add(vec![row("b", None), row("c", Some("laid")), row("d", Some("laid")), row("f", None)]);
+        overlay.add(vec![row("b", None), row("c", Some("changed")), row("d", Some("changed")), row("f", None)]);
         let next = |after: &str| overlay.next(after.as_bytes());
         let is = |key: &str, value: &str| Some((key.as_bytes().to_vec(), value.as_bytes().to_vec()));
-        assert_eq!(next("a"), is("c", "laid"), "b is deleted in this batch");
-        assert_eq!(next("c"), is("d", "laid"), "a row of the batch lies over one of the database");
+        assert_eq!(next("a"), is("c", "changed"), "b is deleted in this batch");
+        assert_eq!(next("c"), is("d", "changed"), "a row of the batch replaces the one in the database");
         assert_eq!(next("d"), None, "f is deleted in this batch");
         drop(overlay);
         assert_eq!(Overlay::new(&store).next(b"a"), is("b", "stored"));

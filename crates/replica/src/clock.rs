@@ -1,13 +1,19 @@
-//! The kitchen's replicated time on this node, and how sure a moment of the monotonic clock is after the machine slept.
+//! Keeps this node's copy of the kitchen's replicated time, and detects whether the machine has been asleep.
 //!
-//! The leader's clock leads. It sends its time with every heartbeat, and a follower sets its own clock by that: so the time that passes while
-//! nobody proposes anything counts as well. An entry carries the time at which it was proposed. It can be applied much later, after an outage or
-//! by a replica that was restarted, so it does not set a clock back by more than a crystal can be wrong.
+//! All nodes follow the leader's clock. The leader sends its time with every heartbeat, and each follower sets its own
+//! clock to that time. Time therefore advances even when nothing is proposed.
 //!
-//! A follower is behind the leader by the way of one message, and never ahead. When it takes charge, time has not jumped forward, which would
-//! prove things over that are not.
+//! An entry contains the time at which it was proposed. It may be applied much later, after an outage or by a restarted
+//! replica. A clock is therefore set back to an entry's time only if clock drift can explain the difference, or if
+//! another node has just taken charge.
 //!
-//! Nothing here decides anything and nothing here reads wall time.
+//! A follower's clock lags behind the leader's by the delay of one message, and is never ahead of it. Time therefore
+//! does not jump forward when a follower takes charge. After such a jump, the kitchen could wrongly conclude that an
+//! attempt is over.
+//!
+//! Time is "measured without interruption" as long as at least one running replica knows the current time. After an
+//! outage of all replicas, its length is unknown, so time continues from the last entry. This module makes no decisions,
+//! and never reads the wall clock.
 
 use std::time::{Duration, Instant};
 
@@ -17,99 +23,101 @@ use rustix::time::{ClockId, clock_gettime};
 use brigade_kitchen::Millis;
 use brigade_net::clock::boottime_ms;
 
-/// Where replicated time stood, and what this machine's clock said then.
+/// A replicated time, and what this machine's clock showed when that time was learned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Anchor {
     /// The replicated time, in milliseconds.
     pub at: Millis,
-    /// CLOCK_BOOTTIME of this machine when `at` was learned, in milliseconds.
+    /// What this machine's clock (CLOCK_BOOTTIME) showed when `at` was learned, in milliseconds.
     pub boottime_ms: u64,
-    /// True once time was measured without a break by some node up to `at`, as far as this process knows.
+    /// True if this process knows that time was measured without interruption up to `at`.
     pub measured: bool,
 }
 
 impl Anchor {
-    /// The replicated time now.
+    /// Returns the current replicated time.
     pub fn now(&self) -> Millis {
         self.at_boottime(boottime_ms())
     }
 
-    /// The replicated time when this machine's clock shows this.
+    /// Returns the replicated time at which this machine's clock shows `boottime_ms`.
     pub fn at_boottime(&self, boottime_ms: u64) -> Millis {
         self.at + boottime_ms.saturating_sub(self.boottime_ms)
     }
 }
 
-/// A follower sets its clock back by an entry at most this often, in milliseconds: one that was long under way says little.
-const PREFER_MS: u64 = 5_000;
+/// An entry can set a clock back only if the clock was last set more than this many milliseconds ago. A recently set
+/// clock is more accurate than the time in an entry, which may have been delayed.
+const RECENT_MS: u64 = 5_000;
 
-/// How long a message is usually under way at most, in milliseconds.
-const UNDER_WAY_MS: u64 = 100;
+/// Longest typical message delay, in milliseconds.
+const MESSAGE_DELAY_MS: u64 = 100;
 
-/// By which part of the time two crystals can differ: one hundredth, far more than they do.
+/// Maximum drift between two clocks: the elapsed time divided by this number, or 1%. Real clocks drift far less.
 const DRIFT: u64 = 100;
 
-/// Whose clock the last of some applied entries was stamped by.
+/// The node whose clock provided the timestamp of the last applied entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stamp {
-    /// This node proposed it: its clock leads.
+    /// This node. Its clock is the reference.
     Own,
-    /// Another node did.
+    /// Another node.
     Other,
-    /// Another node did, and took charge in one of these entries without knowing how long nobody measured time: from here on its clock leads,
-    /// however far it is behind. What the kitchen then proves by time is counted on that clock, and a node that went on by its own would prove too
-    /// much if it took charge soon after.
+    /// Another node, which has just taken charge after an outage of unknown length. This node must adopt that node's
+    /// clock, even if its own clock is then set far back. If it kept its own clock and then took charge, the kitchen
+    /// could conclude too early that an attempt is over.
     NewCharge,
 }
 
-/// The replicated clock of a node. What this machine's clock shows is handed in: simulations drive it too.
+/// A node's replicated clock. Callers pass in the current time of this machine's clock, so that simulations can use this type too.
 #[derive(Clone, Debug)]
 pub struct ReplicatedClock {
     anchor: Anchor,
-    /// True once a leader sent its time: entries then no longer prove that time was measured.
-    is_told: bool,
+    /// True once a leader has sent its time. After that, entries no longer count as proof that time was measured.
+    has_leader_time: bool,
 }
 
 impl ReplicatedClock {
-    /// At the start of the process: how long nobody ran is unknown, so time goes on from here.
+    /// Creates the clock when the process starts. The clock continues from `at`, because it is unknown for how long no replica was running.
     pub fn at_start(at: Millis, boottime_ms: u64) -> Self {
-        Self { anchor: Anchor { at, boottime_ms, measured: false }, is_told: false }
+        Self { anchor: Anchor { at, boottime_ms, measured: false }, has_leader_time: false }
     }
 
-    /// Where it stands.
     pub fn anchor(&self) -> Anchor {
         self.anchor
     }
 
-    /// A leader sends its time with its messages. Called before its entries are taken.
+    /// Records that the leader sends its time with its messages. Called before the leader's entries are accepted.
     pub fn leader_sends_its_time(&mut self) {
-        self.is_told = true;
+        self.has_leader_time = true;
     }
 
-    /// True while no leader has sent its time: it runs an older release, and only its entries show that time was measured.
-    pub fn counts_on_entries(&self) -> bool {
-        !self.is_told
+    /// Returns true until a leader has sent its time. Leaders running older releases never do, so only their entries
+    /// can prove that time was measured.
+    pub fn relies_on_entries(&self) -> bool {
+        !self.has_leader_time
     }
 
-    /// The leader's time, if it was measured without a break. A message that was long under way is ignored.
-    pub fn hear_leader(&mut self, at: Millis, boottime_ms: u64) {
+    /// Sets the clock to the leader's time, which was measured without interruption. Ignores delayed messages.
+    pub fn follow_leader_time(&mut self, at: Millis, boottime_ms: u64) {
         if !self.anchor.measured || at > self.anchor.at_boottime(boottime_ms) || self.is_drift(at, boottime_ms) {
             self.anchor = Anchor { at, boottime_ms, measured: true };
         }
     }
 
-    /// Entries were applied, the last of them made at `at`. `measured`: one of them proves that time was measured without a break.
+    /// Updates the clock after entries have been applied. `at` is the time of the last entry. `measured` is true if one
+    /// of the entries proves that time was measured without interruption.
     pub fn after_apply(&mut self, at: Millis, measured: bool, stamp: Stamp, boottime_ms: u64) {
         let is_drift = self.is_drift(at, boottime_ms);
         let mut measured = self.anchor.measured || measured;
         let is_behind = at > self.anchor.at_boottime(boottime_ms);
-        let is_old = boottime_ms.saturating_sub(self.anchor.boottime_ms) > PREFER_MS;
+        let is_old = boottime_ms.saturating_sub(self.anchor.boottime_ms) > RECENT_MS;
         let follows = match stamp {
             Stamp::Own => false,
             Stamp::Other => is_old && is_drift,
             Stamp::NewCharge => {
-                // The entry may be old. The next heartbeat tells what time it is.
-                measured &= is_behind || is_drift || !self.is_told;
+                // The entry may be old. The next heartbeat contains the current time.
+                measured &= is_behind || is_drift || !self.has_leader_time;
                 true
             }
         };
@@ -119,26 +127,26 @@ impl ReplicatedClock {
         self.anchor.measured = measured;
     }
 
-    /// True if this clock is ahead of `at` by no more than a fast crystal and one message explain.
+    /// Returns true if this clock is ahead of `at` by no more than clock drift and the delay of one message can explain.
     fn is_drift(&self, at: Millis, boottime_ms: u64) -> bool {
         let span_ms = boottime_ms.saturating_sub(self.anchor.boottime_ms);
-        self.anchor.at_boottime(boottime_ms).saturating_sub(at) <= span_ms / DRIFT + UNDER_WAY_MS
+        self.anchor.at_boottime(boottime_ms).saturating_sub(at) <= span_ms / DRIFT + MESSAGE_DELAY_MS
     }
 }
 
-/// Notices that the machine slept: CLOCK_MONOTONIC stood still, so ages measured with `Instant` are too small.
+/// Detects whether the machine has been asleep. CLOCK_MONOTONIC stops during sleep, so ages measured with `Instant` would be too small.
 #[derive(Debug)]
 pub(crate) struct SleepGuard(Mutex<Sleep>);
 
 #[derive(Debug)]
 struct Sleep {
-    /// CLOCK_BOOTTIME minus CLOCK_MONOTONIC: grows by the length of every sleep.
+    /// CLOCK_BOOTTIME minus CLOCK_MONOTONIC. While the machine is asleep, the difference increases.
     offset_ms: i64,
-    /// Moments before this one have no known age.
+    /// The age of any moment before this one is unknown.
     void_before: Option<Instant>,
 }
 
-/// Two clocks can't be read at once; a difference up to this is no sleep.
+/// Changes in the offset of up to this many milliseconds are ignored, because the two clocks can't be read at the same instant.
 const TOLERANCE_MS: i64 = 10;
 
 impl Default for SleepGuard {
@@ -148,7 +156,7 @@ impl Default for SleepGuard {
 }
 
 impl SleepGuard {
-    /// How long ago `moment` was; None if the machine may have slept since.
+    /// Returns how long ago `moment` was, or None if the machine may have been asleep since then.
     pub fn age(&self, moment: Instant) -> Option<Duration> {
         let mut sleep = self.0.lock();
         let offset_ms = offset_ms();
@@ -160,7 +168,7 @@ impl SleepGuard {
     }
 }
 
-/// The offset between the clocks, from readings close enough together to be compared.
+/// Returns the offset between the clocks. Measures again if too much time passed between the two readings.
 fn offset_ms() -> i64 {
     let mut least = i64::MAX;
     for _ in 0..8 {
@@ -182,13 +190,13 @@ fn monotonic_ms() -> u64 {
 mod tests {
     use super::*;
 
-    /// A clock that showed 1,000 when the machine's showed 5,000.
+    /// Returns a clock that showed 1,000 when the machine's clock showed 5,000.
     fn clock() -> ReplicatedClock {
         ReplicatedClock::at_start(1_000, 5_000)
     }
 
     #[test]
-    fn time_goes_on_from_the_last_applied_entry() {
+    fn clock_advances_from_time_of_last_applied_entry() {
         let anchor = Anchor { at: 1_000, boottime_ms: boottime_ms() - 500, measured: true };
         assert!((1_500..2_500).contains(&anchor.now()));
         let mut clock = clock();
@@ -197,9 +205,9 @@ mod tests {
     }
 
     #[test]
-    fn what_an_entry_takes_to_commit_is_not_lost() {
+    fn commit_delay_does_not_slow_clock_of_proposer() {
         let mut clock = clock();
-        // A second of entries, one each millisecond, each applied 20 ms after it was made.
+        // One entry per millisecond for one second, each applied 20 ms after it was proposed.
         for made in 5_000..6_000 {
             let at = clock.anchor.at_boottime(made);
             clock.after_apply(at, true, Stamp::Own, made + 20);
@@ -208,9 +216,9 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_whose_clock_is_fast_is_not_ahead_of_the_leader() {
+    fn follower_with_fast_clock_does_not_get_ahead_of_leader() {
         let mut clock = clock();
-        // An hour: this machine's clock gains a hundredth; entries take 4 to 9 ms, and now and then there is none for half a minute.
+        // Simulates one hour. This machine's clock runs 1% fast. Entries arrive after 4 to 9 ms. Out of every 100 s, no entries arrive for 30 s.
         for second in (1..=3_600u64).filter(|second| second % 100 < 70) {
             let (made, here) = (1_000 + second * 1_000, 5_000 + second * 1_010);
             clock.after_apply(made, true, Stamp::Other, here + 4 + second % 6);
@@ -220,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn one_entry_that_was_under_way_for_long_does_not_set_a_clock_back() {
+    fn delayed_entry_does_not_set_clock_back() {
         let mut clock = clock();
         clock.after_apply(2_000, true, Stamp::Other, 6_000);
         clock.after_apply(2_010, true, Stamp::Other, 8_000);
@@ -228,55 +236,55 @@ mod tests {
     }
 
     #[test]
-    fn entry_from_before_an_outage_does_not_set_a_clock_back() {
+    fn old_entry_after_outage_does_not_set_clock_back() {
         let mut clock = clock();
         clock.after_apply(2_000, true, Stamp::Other, 6_000);
-        // Made right after that one, and committed by the next leader 30 s later.
+        // The second entry was proposed right after the first one, but the next leader committed it 30 s later.
         clock.after_apply(2_010, true, Stamp::Other, 36_000);
         assert_eq!(clock.anchor.at_boottime(36_000), 32_000);
     }
 
     #[test]
-    fn restarted_replica_learns_the_time_from_the_leader_and_not_from_old_entries() {
+    fn restarted_replica_learns_time_only_from_leader() {
         let mut clock = clock();
         clock.leader_sends_its_time();
-        // The last entry was made a minute ago.
-        clock.after_apply(2_000, clock.counts_on_entries(), Stamp::Other, 6_000);
-        assert!(!clock.anchor.measured, "nobody has said how old it is");
-        clock.hear_leader(62_000, 6_010);
+        // The last entry was proposed a minute ago.
+        clock.after_apply(2_000, clock.relies_on_entries(), Stamp::Other, 6_000);
+        assert!(!clock.anchor.measured, "the age of the entry is unknown");
+        clock.follow_leader_time(62_000, 6_010);
         assert_eq!(clock.anchor, Anchor { at: 62_000, boottime_ms: 6_010, measured: true });
     }
 
     #[test]
-    fn heartbeat_that_was_long_under_way_does_not_set_a_clock_back() {
+    fn delayed_heartbeat_does_not_set_clock_back() {
         let mut clock = clock();
-        clock.hear_leader(2_000, 6_000);
-        clock.hear_leader(2_050, 36_000);
+        clock.follow_leader_time(2_000, 6_000);
+        clock.follow_leader_time(2_050, 36_000);
         assert_eq!(clock.anchor.at_boottime(36_000), 32_000);
     }
 
     #[test]
-    fn old_entry_of_a_node_that_took_charge_leaves_the_time_in_doubt_until_the_next_heartbeat() {
+    fn time_is_unmeasured_from_old_take_charge_entry_until_next_heartbeat() {
         let mut clock = clock();
         clock.leader_sends_its_time();
-        clock.hear_leader(60_000, 6_000);
+        clock.follow_leader_time(60_000, 6_000);
         clock.after_apply(20_000, true, Stamp::NewCharge, 6_010);
         assert!(!clock.anchor.measured);
-        clock.hear_leader(60_060, 6_060);
+        clock.follow_leader_time(60_060, 6_060);
         assert!(clock.anchor.measured);
     }
 
     #[test]
-    fn a_node_that_takes_charge_sets_the_clocks_of_the_others_back_to_its_own() {
+    fn clock_is_set_back_if_new_leader_is_behind() {
         let mut clock = clock();
         clock.after_apply(2_000, true, Stamp::Other, 6_000);
-        // Four seconds later somebody takes charge who heard of that entry only now.
+        // Four seconds later, another node takes charge. It has only just received the previous entry.
         clock.after_apply(2_010, true, Stamp::NewCharge, 10_000);
         assert_eq!(clock.anchor.at_boottime(10_000), 2_010);
     }
 
     #[test]
-    fn a_moment_before_a_sleep_has_no_age() {
+    fn age_of_moment_before_sleep_is_unknown() {
         let guard = SleepGuard::default();
         let before = Instant::now();
         assert!(guard.age(before).is_some());

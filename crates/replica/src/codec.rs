@@ -1,30 +1,31 @@
-//! How records are stored and sent: one version byte, then MessagePack with names.
+//! Encodes the records that are stored or sent to other replicas: one version byte, then MessagePack with field names.
 //!
-//! Names, because a positional encoding decodes a wrong type without an error. Never panics on bad input.
+//! Records contain field names, because data without them could be decoded as the wrong type without an error. Invalid input never causes a panic.
 
 use std::io;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// Written before every record. A reader refuses any other.
+use brigade_kitchen::rows::from_message_pack;
+
+/// Version byte at the start of every record. Readers reject any other version.
 const VERSION: u8 = 1;
 
-/// The record as bytes.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let mut bytes = vec![VERSION];
-    rmp_serde::encode::write_named(&mut bytes, value).expect("our records hold only what MessagePack can express");
+    rmp_serde::encode::write_named(&mut bytes, value).expect("records contain only types that MessagePack supports");
     bytes
 }
 
-/// How many bytes `encode` would give.
+/// Returns the length of the encoded record, without creating it.
 pub(crate) fn encoded_len<T: Serialize>(value: &T) -> usize {
     let mut count = Count(1);
-    rmp_serde::encode::write_named(&mut count, value).expect("our records hold only what MessagePack can express");
+    rmp_serde::encode::write_named(&mut count, value).expect("records contain only types that MessagePack supports");
     count.0
 }
 
-/// Takes bytes, and keeps their number.
+/// A writer that only counts bytes.
 struct Count(usize);
 
 impl io::Write for Count {
@@ -38,16 +39,15 @@ impl io::Write for Count {
     }
 }
 
-/// The record that these bytes hold.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
     match bytes.split_first() {
-        Some((&VERSION, rest)) => rmp_serde::from_slice(rest).map_err(invalid),
+        Some((&VERSION, rest)) => from_message_pack(rest).map_err(invalid),
         Some((other, _)) => Err(invalid(format!("record version {other}, expected {VERSION}"))),
         None => Err(invalid("empty record")),
     }
 }
 
-/// An error for bytes that can't be what they should be.
+/// Returns an error for malformed data.
 pub(crate) fn invalid(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, why)
 }
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_of_another_version_or_type_is_refused() {
+    fn decode_rejects_wrong_version_or_type() {
         let bytes = encode(&("a", 1u64));
         assert_eq!(decode::<(String, u64)>(&bytes).unwrap(), ("a".to_owned(), 1));
         assert!(decode::<(u64, String)>(&bytes).is_err());

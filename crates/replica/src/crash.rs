@@ -1,12 +1,15 @@
-//! Replaces a leader whose process has died, without waiting until its lease would end.
+//! Replaces a leader whose process has died, without waiting for its lease to end.
 //!
-//! Each replica holds a request at the leader that is never answered. When a process dies, its system breaks its connections at once; if
-//! nobody accepts a new one either, it is gone. Then this replica stops respecting that leader's lease, and the replicas ask for votes one
-//! after the other. A machine that dies, freezes or is cut off breaks nothing: the election timeout finds it, as ever.
+//! Each replica keeps a connection with a pending request to the leader. When the leader's process dies, the operating
+//! system closes its connections immediately. If the leader does not accept a new connection either, its process is
+//! gone. The replicas then stop respecting its lease, and ask for votes one after another. If the whole machine dies,
+//! freezes or is cut off, no connection is closed, and the election timeout detects the failure as usual.
 //!
-//! To be wrong costs an election and nothing else. One replica that is wrong changes nothing: the others refuse it their votes while they
-//! hear the leader, and so does it once it hears the leader again. Where a majority is wrong, the former leader's quorum lease ends
-//! `election_min_ms` after their last acknowledgement, and proofs by time wait `election_max_ms` for that.
+//! A false alarm causes at most one election. If only one replica raises it, nothing changes: the others do not vote
+//! for it while they hear from the leader, and the replica follows the leader again when it receives the leader's next
+//! message. If a majority raises a false alarm, the old leader's quorum lease ends `election_min_ms` after the
+//! majority's last acknowledgement. When the kitchen uses elapsed time to prove that an attempt is over, it therefore
+//! adds `election_max_ms` as a margin.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -18,55 +21,54 @@ use tokio::time::{sleep, timeout};
 
 use brigade_kitchen::NodeId;
 
-use super::network::Parted;
+use super::network::PeerExit;
 use super::node::{Inner, RaftNode};
 use super::types::Peer;
 
-/// Before a leader that could not be asked, or said goodbye, is asked again.
-const AGAIN: Duration = Duration::from_millis(200);
+/// Pause before the next request to a leader that was unreachable or is shutting down.
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
-/// How long a process that lives may take to accept a connection, and how long a connection to it must stay: that of one that is dying is
-/// accepted by its system, and broken in the next moment.
-const STANDS_FOR: Duration = Duration::from_millis(50);
+/// A process is considered alive if it accepts a connection within this time, and then keeps the connection open for
+/// the same time. The operating system still accepts connections to a dying process, but closes them a moment later.
+const ALIVE_LIMIT: Duration = Duration::from_millis(50);
 
-/// So much later than the one before it each replica asks for votes: two at once could share them. One that has more of the log than
-/// whoever asks does not wait.
-const TURN: Duration = Duration::from_millis(50);
+/// Delay between the vote requests of one replica and those of the next. Simultaneous requests could split the vote. A
+/// replica does not wait if it has rejected a candidate whose log is behind its own.
+const TURN_DELAY: Duration = Duration::from_millis(50);
 
-/// Between two tries: the others may have noticed a moment later.
-const TRY_EVERY: Duration = Duration::from_millis(10);
+/// Pause between two attempts to be elected. The other replicas may notice the crash a moment later.
+const TRY_PAUSE: Duration = Duration::from_millis(10);
 
-/// Tries before this is left to the election timeout.
+/// Maximum number of these attempts. If all of them fail, the replicas wait for the election timeout.
 const TRIES: u32 = 20;
 
-/// Starts `follow`.
 pub(super) fn watch(inner: &Arc<Inner>) {
     tokio::spawn(follow(Arc::downgrade(inner)));
 }
 
-/// Ends with the replica.
+/// Watches the current leader's process, and tries to replace the leader if the process dies. Runs until the replica stops.
 async fn follow(inner: Weak<Inner>) {
     let Some(mut status) = inner.upgrade().map(|inner| RaftNode::of(inner).watch_status()) else { return };
     loop {
         let led_by = status.borrow_and_update().leader.as_ref().map(|leader| leader.node);
-        let waits = tokio::select! {
+        let exit = tokio::select! {
             changed = status.wait_for(|now| now.leader.as_ref().map(|l| l.node) != led_by) => match changed {
                 Ok(_) => continue,
                 Err(_) => return,
             },
-            ended = stand_by(&inner, led_by) => ended,
+            exit = wait_for_leader_exit(&inner, led_by) => exit,
         };
         let Some(node) = inner.upgrade().map(RaftNode::of) else { return };
-        match (waits, led_by) {
-            (Some(peer), Some(leader)) if !accepts(&peer).await => node.take_the_place_of(leader).await,
-            _ => sleep(AGAIN).await,
+        match (exit, led_by) {
+            (Some(peer), Some(leader)) if !accepts(&peer).await => node.replace_dead_leader(leader).await,
+            _ => sleep(RETRY_PAUSE).await,
         }
     }
 }
 
-/// Returns when the connection to the leader broke: where it is. None: it said goodbye, or can't be asked. Never, if this node leads or
-/// nobody does.
-async fn stand_by(inner: &Weak<Inner>, leader: Option<NodeId>) -> Option<Peer> {
+/// Waits until the connection to the leader breaks, and returns the leader's address. Returns None if the leader is
+/// shutting down or unreachable. Waits forever if no other node leads.
+async fn wait_for_leader_exit(inner: &Weak<Inner>, leader: Option<NodeId>) -> Option<Peer> {
     let node = inner.upgrade().map(RaftNode::of)?;
     let other = leader.filter(|leader| *leader != node.node_id()).and_then(|id| Some((id, node.peers().remove(&id)?)));
     let Some((leader, peer)) = other else {
@@ -75,52 +77,56 @@ async fn stand_by(inner: &Weak<Inner>, leader: Option<NodeId>) -> Option<Peer> {
     };
     let network = node.network().clone();
     drop(node);
-    (network.stand_by(leader, &peer).await == Parted::Broken).then_some(peer)
+    (network.wait_for_peer_exit(leader, &peer).await == PeerExit::Broken).then_some(peer)
 }
 
-/// A server that nobody asks anything is silent: whatever comes is the end of the connection.
+/// Returns true if the peer accepts a connection and keeps it open. The server sends nothing without a request, so if
+/// the read returns at all, the connection was closed.
 async fn accepts(peer: &Peer) -> bool {
-    match timeout(STANDS_FOR, TcpStream::connect(&peer.peer)).await {
-        Ok(Ok(mut connection)) => timeout(STANDS_FOR, connection.read_u8()).await.is_err(),
+    match timeout(ALIVE_LIMIT, TcpStream::connect(&peer.peer)).await {
+        Ok(Ok(mut connection)) => timeout(ALIVE_LIMIT, connection.read_u8()).await.is_err(),
         Ok(Err(_)) | Err(_) => false,
     }
 }
 
 impl RaftNode {
-    /// A candidate was refused because this node has more of the log. For whoever waits now: a refusal of long ago is no reason not to wait.
-    pub(super) fn has_more_than_a_candidate(&self) {
-        self.has_more().notify_waiters();
+    /// Called when this node has rejected a candidate whose log is behind this node's log. Ends the pause in
+    /// `replace_dead_leader`, if that method is currently waiting.
+    pub(super) fn notify_candidate_rejected(&self) {
+        self.candidate_rejected().notify_waiters();
     }
 
-    /// Stops respecting the lease of a leader that is dead, and asks for votes when it is this node's turn. Returns when somebody else leads, or
-    /// nobody grants a vote for a while.
-    pub async fn take_the_place_of(&self, dead: NodeId) {
-        tracing::info!("The process of node {dead}, which led, has ended: a replica takes its place");
+    /// Stops respecting the lease of a dead leader, and asks for votes when it is this node's turn. Returns once `dead`
+    /// is no longer considered the leader, or after `TRIES` attempts.
+    pub async fn replace_dead_leader(&self, dead: NodeId) {
+        tracing::info!("The process of the leader, node {dead}, has ended. Another replica is taking over");
         let Ok(vote) = self.raft().with_raft_state(|state| *state.vote_ref()).await else { return };
-        // A transfer to a node that is not this one: all that it does here is end the lease.
+        // This request names another node as the next leader, so its only effect on this node is that the lease ends.
         let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, dead, None)).await;
         let Some(turn) = self.turn_after(dead) else { return };
         tokio::select! {
-            () = sleep(TURN * turn) => {}
-            () = self.has_more().notified() => {}
+            () = sleep(TURN_DELAY * turn) => {}
+            () = self.candidate_rejected().notified() => {}
         }
         for _ in 0..TRIES {
             if self.status().leader.is_none_or(|leader| leader.node != dead) {
                 return;
             }
-            // Asks first whether the others would vote for it: who hears the leader, or has more of the log, would not.
+            // Starts with a pre-vote, which the others reject if they hear from the leader or if their logs are ahead.
             if self.raft().trigger().elect(true).await.is_err() {
                 return;
             }
-            sleep(TRY_EVERY).await;
+            sleep(TRY_PAUSE).await;
         }
     }
 
-    /// How many others ask for votes before this node; None if it does not ask, as it is on the sideline or has no vote.
+    /// Returns how many other nodes ask for votes before this one. Returns None if this node must not ask for votes,
+    /// because it is sidelined or is not a voter.
     fn turn_after(&self, dead: NodeId) -> Option<u32> {
         let metrics = self.metrics();
-        let able = metrics.membership_config.voter_ids().filter(|id| *id != dead && self.sideline_of(*id).is_none());
-        let able: std::collections::BTreeSet<NodeId> = able.collect();
-        able.iter().position(|id| *id == self.node_id()).map(|turn| turn as u32)
+        let eligible =
+            metrics.membership_config.voter_ids().filter(|id| *id != dead && self.sideline_of(*id).is_none());
+        let eligible: std::collections::BTreeSet<NodeId> = eligible.collect();
+        eligible.iter().position(|id| *id == self.node_id()).map(|turn| turn as u32)
     }
 }

@@ -1,5 +1,5 @@
-//! What comes from peers and from disk, arbitrary and mutated: Raft's bodies, log entries, votes, the identity, snapshot files. A test: see
-//! tests/decoders/ for what every decoder owes.
+//! Passes random and mutated input to the decoders for data from peers and from disk: Raft messages, log entries,
+//! votes, the identity file and snapshot files. tests/decoders/ describes the requirements for every decoder.
 
 use std::fs::File;
 use std::io;
@@ -16,7 +16,7 @@ use brigade_kitchen::{Command, Entry, Epoch, NewOrder, NewToken, Role, Rules};
 use super::codec::{decode, encode};
 use super::identity::{Identity, VoteSeen};
 use super::snapshot_file::{Part, SnapshotReader, SnapshotWriter, checksum};
-use super::types::{Answer, LogEntry, LogId, Observed, Proposal, SnapshotMeta, StoredMembership, Types, Vote};
+use super::types::{ApplyResult, LogEntry, LogId, Observed, Proposal, SnapshotMeta, StoredMembership, Types, Vote};
 use super::wire::Refused;
 
 use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
@@ -30,14 +30,14 @@ fn entries() -> Vec<LogEntry> {
         Command::TakeCharge { node: 2, incarnation: 1, gap_measured: true, kitchen: String::new() },
         Command::DeadlinesDue,
         Command::PlaceOrder(NewOrder {
-            id: "o1".parse().expect("an id"),
-            items: vec!["margherita".parse().expect("an id"); 3],
+            id: "o1".parse().expect("a valid ID"),
+            items: vec!["margherita".parse().expect("a valid ID"); 3],
             priority: -1,
             promise_ms: Some(900_000),
         }),
         Command::AddToken {
             new: NewToken {
-                id: "t1".parse().expect("an id"),
+                id: "t1".parse().expect("a valid ID"),
                 name: "ann".to_owned(),
                 role: Role::Operator,
                 hash: "0f".repeat(32).try_into().expect("64 digits"),
@@ -66,7 +66,7 @@ fn vote() -> Vote {
     Vote::new_committed(3, 1)
 }
 
-/// Encoded records of every kind that peers and the disk hold.
+/// Returns an encoded record of each type that is sent between peers or stored on disk.
 fn records() -> Vec<Vec<u8>> {
     let append = AppendEntriesRequest::<Types> {
         vote: vote(),
@@ -83,12 +83,12 @@ fn records() -> Vec<Vec<u8>> {
     records.extend(entries().iter().map(encode));
     records.push(encode(&SnapshotMeta { last_log_id: Some(log_id(7)), ..SnapshotMeta::default() }));
     let observed = Observed { index: 7, at: 5, wall: 9, events: Vec::new() };
-    records.push(encode(&Answer { reply: Some(brigade_kitchen::Reply::Done), observed: observed.into() }));
+    records.push(encode(&ApplyResult { reply: Some(brigade_kitchen::Reply::Done), observed: observed.into() }));
     records
 }
 
 #[test]
-fn the_corpus_is_valid() {
+fn corpus_is_valid() {
     let records = records();
     assert!(
         decode::<AppendEntriesRequest<Types>>(&records[0]).is_ok_and(|append| append.entries.len() == entries().len())
@@ -97,10 +97,10 @@ fn the_corpus_is_valid() {
     let identity = texts().iter().filter(|bytes| serde_json::from_slice::<Identity>(bytes).is_ok()).count();
     let refused = texts().iter().filter(|bytes| serde_json::from_slice::<Refused>(bytes).is_ok()).count();
     assert_eq!((identity, refused), (1, 3));
-    assert_eq!(read(&SNAPSHOT).expect("it is whole").len(), 21);
+    assert_eq!(read(&SNAPSHOT).expect("the snapshot is valid").len(), 21);
 }
 
-fn is_read_or_refused<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<(), TestCaseError> {
+fn check_decoder<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<(), TestCaseError> {
     survives(bytes, decode::<T>, encode)
 }
 
@@ -108,27 +108,27 @@ proptest! {
     #![proptest_config(cases(1_500))]
 
     #[test]
-    fn a_body_or_record_is_read_or_refused_whatever_it_is_taken_for(bytes in mutated(records())) {
-        is_read_or_refused::<AppendEntriesRequest<Types>>(&bytes)?;
-        is_read_or_refused::<VoteRequest<Types>>(&bytes)?;
-        is_read_or_refused::<TransferLeaderRequest<Types>>(&bytes)?;
-        is_read_or_refused::<LogEntry>(&bytes)?;
-        is_read_or_refused::<LogId>(&bytes)?;
-        is_read_or_refused::<Vote>(&bytes)?;
-        is_read_or_refused::<StoredMembership>(&bytes)?;
-        is_read_or_refused::<SnapshotMeta>(&bytes)?;
-        is_read_or_refused::<Answer>(&bytes)?;
+    fn decoding_mutated_record_never_panics(bytes in mutated(records())) {
+        check_decoder::<AppendEntriesRequest<Types>>(&bytes)?;
+        check_decoder::<VoteRequest<Types>>(&bytes)?;
+        check_decoder::<TransferLeaderRequest<Types>>(&bytes)?;
+        check_decoder::<LogEntry>(&bytes)?;
+        check_decoder::<LogId>(&bytes)?;
+        check_decoder::<Vote>(&bytes)?;
+        check_decoder::<StoredMembership>(&bytes)?;
+        check_decoder::<SnapshotMeta>(&bytes)?;
+        check_decoder::<ApplyResult>(&bytes)?;
     }
 
     #[test]
-    fn an_identity_and_a_refusal_are_read_or_refused(bytes in mutated(texts())) {
+    fn decoding_mutated_json_never_panics(bytes in mutated(texts())) {
         survives(&bytes, |bytes| serde_json::from_slice(bytes), text::<Identity>)?;
         survives(&bytes, |bytes| serde_json::from_slice(bytes), text::<Refused>)?;
         survives(&bytes, |bytes| serde_json::from_slice(bytes), text::<Vote>)?;
     }
 
     #[test]
-    fn a_damaged_snapshot_is_refused_and_never_taken_for_another(bytes in mutated(vec![SNAPSHOT.clone()])) {
+    fn reading_mutated_snapshot_never_returns_wrong_rows(bytes in mutated(vec![SNAPSHOT.clone()])) {
         match read(&bytes) {
             Ok(rows) => prop_assert_eq!(Some(rows), read(&SNAPSHOT).ok()),
             Err(error) => says_what_is_wrong(&error.to_string())?,
@@ -136,7 +136,7 @@ proptest! {
     }
 
     #[test]
-    fn a_snapshot_whose_checksums_are_right_and_whose_content_is_not_is_read_or_refused(
+    fn reading_snapshot_with_invalid_payload_never_panics(
         which in any::<Index>(),
         payload in mutated(payloads()),
     ) {
@@ -158,24 +158,24 @@ fn texts() -> Vec<Vec<u8>> {
 }
 
 fn text<T: Serialize>(value: &T) -> Vec<u8> {
-    serde_json::to_vec(value).expect("it has text keys")
+    serde_json::to_vec(value).expect("the value can be written as JSON")
 }
 
-/// A small snapshot, as a file: written and synced once.
+/// A small snapshot file, created once for all tests.
 static SNAPSHOT: LazyLock<Vec<u8>> = LazyLock::new(|| {
-    let dir = tempfile::tempdir().expect("a temporary folder");
+    let dir = tempfile::tempdir().expect("a temporary directory");
     let path = dir.path().join("s");
     let meta = SnapshotMeta { last_log_id: Some(log_id(7)), ..SnapshotMeta::default() };
-    let file = File::create(&path).expect("it can be created");
-    let mut writer = SnapshotWriter::new(file, "c", &meta, Rules::FIRST).expect("it can be written");
+    let file = File::create(&path).expect("the file can be created");
+    let mut writer = SnapshotWriter::new(file, "c", &meta, Rules::FIRST).expect("the file can be written");
     for n in 0..20u8 {
-        writer.row(Part::State, &[b'o', n], &[n; 30]).expect("it can be written");
+        writer.row(Part::State, &[b'o', n], &[n; 30]).expect("the file can be written");
     }
-    writer.row(Part::Archive, b"k", b"v").and_then(|()| writer.finish()).expect("it can be written");
-    std::fs::read(path).expect("it can be read")
+    writer.row(Part::Archive, b"k", b"v").and_then(|()| writer.finish()).expect("the file can be written");
+    std::fs::read(path).expect("the file can be read")
 });
 
-/// Every row of a snapshot file, once it is verified to its end.
+/// Reads and verifies a whole snapshot file, and returns its rows.
 fn read(bytes: &[u8]) -> io::Result<Vec<(Vec<u8>, Vec<u8>)>> {
     let mut file = tempfile::tempfile()?;
     io::Write::write_all(&mut file, bytes)?;
@@ -190,7 +190,7 @@ fn read(bytes: &[u8]) -> io::Result<Vec<(Vec<u8>, Vec<u8>)>> {
     Ok(rows)
 }
 
-/// Kind and payload of each frame behind the magic.
+/// Returns the kind and payload of each frame that follows the magic number.
 fn frames(file: &[u8]) -> Vec<(u8, Vec<u8>)> {
     let (mut at, mut frames) = (8, Vec::new());
     while at < file.len() {
@@ -216,15 +216,15 @@ fn payloads() -> Vec<Vec<u8>> {
     frames(&SNAPSHOT).into_iter().map(|(_, payload)| payload).collect()
 }
 
-/// The most address space that this process ever had, in kilobytes.
+/// Returns the peak size of this process's address space, in kilobytes.
 fn peak_kb() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").expect("this is Linux");
-    let line = status.lines().find(|line| line.starts_with("VmPeak")).expect("the kernel tells");
-    line.split_whitespace().nth(1).and_then(|kb| kb.parse().ok()).expect("it is a number")
+    let line = status.lines().find(|line| line.starts_with("VmPeak")).expect("the kernel reports the peak");
+    line.split_whitespace().nth(1).and_then(|kb| kb.parse().ok()).expect("the peak is a number")
 }
 
 #[test]
-fn a_length_that_lies_costs_no_memory() {
+fn wrong_length_field_does_not_cause_huge_allocation() {
     let before = peak_kb();
     for claim in
         [&b"\xc6\xff\xff\xff\xff"[..], b"\xdb\xff\xff\xff\xff", b"\xdd\xff\xff\xff\xff", b"\xdf\xff\xff\xff\xff"]
@@ -241,12 +241,12 @@ fn a_length_that_lies_costs_no_memory() {
         file[9..13].copy_from_slice(&length.to_le_bytes());
         assert!(read(&file).is_err());
     }
-    // Other tests run meanwhile: threads and databases take some, and nothing like what was claimed.
+    // Other tests run at the same time. Their threads and databases use some memory, but far less than the claimed lengths.
     assert!(peak_kb() - before < 2 << 20, "{} MB more than before", (peak_kb() - before) >> 10);
 }
 
 #[test]
-fn deep_nesting_is_refused_and_overflows_no_stack() {
+fn deep_nesting_is_refused_without_stack_overflow() {
     for opening in [&b"\x91"[..], b"\x81\xa1a", b"\x81\xa7entries"] {
         let bytes = [vec![1], opening.repeat(200_000)].concat();
         assert!(decode::<AppendEntriesRequest<Types>>(&bytes).is_err());

@@ -1,16 +1,17 @@
-//! Refuses replicas whose data directory was emptied, replaced or put back from an old copy.
+//! Rejects replicas whose data directory has been emptied, replaced or restored from an old copy.
 //!
-//! Such a replica has forgotten votes and entries that others rely on, and can't notice that by itself. Its peers can:
+//! Such a replica has lost votes and entries that others rely on. It can't detect this itself, but its peers can:
 //!
-//! | what is compared | with | finds |
+//! | value | compared with | detects |
 //! |---|---|---|
-//! | the disk ID in each request and answer | the first one that this node showed | an empty or another directory |
-//! | the edition of the identity file, which only grows | the highest one that this node showed | an old copy |
-//! | an entry that a node denies | the entries that it acknowledged in the same term | an old copy that is only moments old |
-//! | the restore that its log began with (lineage) | the one that our log began with | a replica from before a restore |
+//! | disk ID in each request and response | first disk ID seen from this node | an emptied or replaced directory |
+//! | version number of the identity file, which never decreases | highest version number seen from this node | an old copy |
+//! | log entry that a node reports as missing | entries that it acknowledged in the same term | a copy made only a moment ago |
+//! | restore that created the node's log (lineage) | restore that created our log | a replica from before a restore |
 //!
-//! Every request also tells the other replica the highest edition that was seen of it, so that an old copy ends itself before it votes. All of
-//! this is kept in the database for ever, except for the acknowledgements, which concern only the present term.
+//! Every request also contains the highest version number that the sender has seen from the receiver, so that a replica
+//! with an old copy shuts down before it votes. All of this is stored in the database, except for the acknowledgements,
+//! which matter only in the current term.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -28,21 +29,22 @@ use super::store::{Store, key};
 use super::types::Vote;
 use super::wire::Refused;
 
-/// Requests can overtake each other: one that is at most this many editions behind is accepted.
+/// Requests can overtake each other, so the version number in a request may be too low by up to this much.
 const OVERTAKEN_MAX: u64 = 16;
 
-/// What this replica shows to its peers.
+/// The identity that this replica sends to its peers.
 #[derive(Debug)]
-pub(crate) struct Own {
+pub(crate) struct DiskIdentity {
     pub node: NodeId,
     pub disk: String,
-    /// Of the identity file, as it is on disk.
+    /// Version number of the identity file on disk.
     pub edition: Arc<AtomicU64>,
 }
 
-/// What is known of each replica's disk. The reference to the database is weak, so that it closes while connections are still open.
+/// The known disks of all replicas. The reference to the database is weak, so that the database can be closed while
+/// connections are still open.
 pub(crate) struct Disks {
-    own: Own,
+    own: DiskIdentity,
     store: Weak<Store>,
     fatal: Fatal,
     known: Mutex<Known>,
@@ -52,16 +54,16 @@ pub(crate) struct Disks {
 struct Known {
     disks: BTreeMap<NodeId, String>,
     editions: BTreeMap<NodeId, u64>,
-    /// Which restore this log began with; empty without one.
+    /// ID of the restore that created this log. Empty if the kitchen has never been restored.
     lineage: String,
-    /// Nodes that were refused for their lineage and are in the log already.
+    /// Nodes that were rejected because of their lineage. Each of them is logged only once.
     strangers: BTreeSet<NodeId>,
-    /// The term and the last index that each node acknowledged to this leader.
+    /// For each node, the term of its last acknowledgement to this leader, and the highest index that it acknowledged in that term.
     acknowledged: BTreeMap<NodeId, (u64, u64)>,
 }
 
 impl Disks {
-    pub fn load(store: &Arc<Store>, own: Own) -> io::Result<Self> {
+    pub fn load(store: &Arc<Store>, own: DiskIdentity) -> io::Result<Self> {
         let disks = store.meta(key::PEER_DISKS)?.unwrap_or_default();
         let editions = store.meta(key::PEER_EDITIONS)?.unwrap_or_default();
         let lineage = store.meta(key::LINEAGE)?.unwrap_or_default();
@@ -70,28 +72,28 @@ impl Disks {
         Ok(Self { own, store: Arc::downgrade(store), fatal, known })
     }
 
-    /// The disk id of this replica.
-    pub fn own(&self) -> &str {
+    /// Returns the disk ID of this replica.
+    pub fn own_disk(&self) -> &str {
         &self.own.disk
     }
 
-    /// The edition of this replica's identity file.
+    /// Returns the version number of this replica's identity file.
     pub fn own_edition(&self) -> u64 {
         self.own.edition.load(Ordering::Acquire)
     }
 
-    /// The highest edition that a node has shown.
+    /// Returns the highest version number seen from a node.
     pub fn edition_of(&self, node: NodeId) -> u64 {
         self.known().editions.get(&node).copied().unwrap_or(0)
     }
 
-    /// Which restore this replica's log began with.
+    /// Returns the ID of the restore that created this replica's log.
     pub fn lineage(&self) -> String {
         self.known().lineage.clone()
     }
 
-    /// Accepts requests only from replicas whose log began with the same restore. Others may hold entries that our log lacks. An empty replica
-    /// adopts the lineage of the first one that calls it.
+    /// Accepts requests only from replicas whose log was created by the same restore, because other logs may contain
+    /// entries that ours lacks. An empty replica adopts the lineage of its first caller.
     pub fn admit_lineage(&self, node: NodeId, theirs: &str) -> Result<(), Refused> {
         let mut known = self.known();
         if known.lineage == theirs {
@@ -105,23 +107,23 @@ impl Disks {
         }
         let refused = Refused::OtherLineage { own: known.lineage.clone(), theirs: theirs.to_owned() };
         if known.strangers.insert(node) {
-            tracing::warn!("Node {node} is refused: {refused}");
+            tracing::warn!("Rejected node {node}: {refused}");
         }
         Err(refused)
     }
 
-    /// Accepts a request only if disk and edition match what this node showed before.
-    pub fn admit(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
+    /// Accepts a request only if the node's disk ID and version number are consistent with its earlier requests.
+    pub fn check_request(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
         let seen = self.edition_of(node);
         if edition + OVERTAKEN_MAX < seen {
             return Err(Refused::OldCopy { node, edition, seen });
         }
-        self.learn(node, disk, edition)
+        self.check_response(node, disk, edition)
     }
 
-    /// Accepts an answer only if it comes from the node's disk. Its edition needs no check: the request named the highest one that was seen, and
-    /// an old copy would have ended itself instead of answering.
-    pub fn learn(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
+    /// Rejects a response if the node's disk ID has changed. The version number needs no check: the request contained
+    /// the highest one seen, and a replica with an old copy shuts down instead of responding.
+    pub fn check_response(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
         let mut known = self.known();
         if known.disks.get(&node).is_some_and(|first| first != disk) {
             return Err(Refused::OtherDisk { node });
@@ -132,22 +134,23 @@ impl Disks {
             return Ok(());
         }
         *seen = edition.max(*seen);
-        self.keep(&known, is_new)
+        self.store_known(&known, is_new)
     }
 
-    /// Writes what is known. Only a new disk is synced: after a power cut, editions may be slightly too low, which is harmless.
-    fn keep(&self, known: &Known, is_new: bool) -> Result<(), Refused> {
+    /// Stores the known disk IDs and version numbers. Syncs only if a disk is new, so version numbers may be slightly
+    /// too low after a power failure. This is harmless.
+    fn store_known(&self, known: &Known, is_new: bool) -> Result<(), Refused> {
         let store = self.store.upgrade().ok_or(Refused::Stopped)?;
         let mut batch = WriteBatch::default();
         store.put_meta(&mut batch, key::PEER_DISKS, &known.disks);
         store.put_meta(&mut batch, key::PEER_EDITIONS, &known.editions);
-        // A failed write is fatal, and says so itself.
+        // `Store` reports a failed write as fatal.
         let kept = if is_new { store.write_synced(batch) } else { store.write(batch) };
         kept.map_err(|_| Refused::Stopped)
     }
 
-    /// Ends this replica if a peer has seen a higher edition of it: then this directory is an old copy.
-    pub fn is_seen_at(&self, seen: u64) -> Result<(), Refused> {
+    /// Stops this replica if a peer has seen a higher version number from it, because this means that the data directory is an old copy.
+    pub fn check_seen_edition(&self, seen: u64) -> Result<(), Refused> {
         let (node, edition) = (self.own.node, self.own_edition());
         if seen <= edition {
             return Ok(());
@@ -164,9 +167,10 @@ impl Disks {
         *last = if last.0 == term { (term, index.max(last.1)) } else { (term, index) };
     }
 
-    /// Checks a node that denies having an entry. If it acknowledged that entry in this term, it is an old copy: its known edition is raised, so
-    /// that it ends itself at the next request. Without this check openraft would panic on the leader.
-    pub fn deny(&self, node: NodeId, term: u64, index: u64) -> Result<(), Refused> {
+    /// Handles a node's report that its log lacks an entry. If the node acknowledged that entry in this term, its data
+    /// directory is an old copy. In this case, the recorded version number is increased, so that the node shuts down at
+    /// the next request. Without this check, openraft would panic on the leader.
+    pub fn check_missing_entry(&self, node: NodeId, term: u64, index: u64) -> Result<(), Refused> {
         let mut known = self.known();
         if known.acknowledged.get(&node).is_none_or(|last| last.0 != term || last.1 < index) {
             return Ok(());
@@ -174,9 +178,9 @@ impl Disks {
         let edition = known.editions.get(&node).copied().unwrap_or(0);
         known.editions.insert(node, edition + 1);
         known.acknowledged.remove(&node);
-        self.keep(&known, false)?;
+        self.store_known(&known, false)?;
         let old = Refused::OldCopy { node, edition, seen: edition + 1 };
-        tracing::error!("Node {node} took back entry {index}, which it had acknowledged: {old}");
+        tracing::error!("Node {node} no longer has entry {index}, which it had acknowledged: {old}");
         Err(old)
     }
 
@@ -185,7 +189,7 @@ impl Disks {
     }
 }
 
-/// True for a database that holds no vote and no entry: nothing was promised from here.
+/// Returns true if the database contains neither a vote nor a log entry. Such a replica has not acknowledged anything yet.
 fn is_blank(store: &Store) -> io::Result<bool> {
     let vote: Option<Vote> = store.meta(key::VOTE)?;
     Ok(vote.is_none() && last_log_id(store)?.1.is_none())

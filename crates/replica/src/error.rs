@@ -1,4 +1,5 @@
-//! Why a replica refuses to start, to write or to read. Each says what to do.
+//! The errors that a replica returns: at startup, and for writes, reads, leadership transfers, membership changes and
+//! events. If the operator can fix the cause, the message says how.
 
 use std::path::PathBuf;
 
@@ -7,54 +8,45 @@ use brigade_kitchen::{NodeId, Rules};
 use super::identity;
 use super::status::LeaderInfo;
 
-/// Why a replica did not start. It answered no peer before it said so.
+/// Why a replica did not start. In all of these cases, it has not responded to any peer.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The options contradict each other.
-    #[error("options of the replica: {0}")]
+    /// The options are invalid.
+    #[error("invalid replica options: {0}")]
     Options(String),
-    /// The data directory does not belong to this replica, or lost what it had promised.
+    /// The data directory belongs to another replica, or has lost votes or entries that this replica had acknowledged.
     #[error(transparent)]
     Identity(#[from] identity::Error),
-    /// The database can't be opened or read: damaged, full, or in use by another process.
+    /// The database can't be opened or read: it is damaged, or another process is using it.
     #[error(
         "database {path}: {source}. Nothing was changed. If it is damaged, take this replica out of the cluster, empty \
-         its data directory and let it join under a new node id (docs/RECOVERY.md)"
+         its data directory and let it join under a new node ID (docs/operate/replicas.md)"
     )]
     Database {
-        /// Where it is.
         path: PathBuf,
-        /// What RocksDB or the decoder says.
+        /// Error from RocksDB or from the decoder.
         source: std::io::Error,
     },
-    /// The machine ran out of disk space, files or memory. Nothing is damaged.
-    #[error("data directory {path}: {lack}. Nothing is damaged: then this replica starts as it is, and catches up")]
-    Lacks {
-        /// The data directory.
-        path: PathBuf,
-        /// What it ran out of.
-        lack: Lack,
-    },
-    /// A file or directory beside the database.
+    /// The machine has run out of disk space, file handles or memory. No data is damaged.
+    #[error(
+        "data directory {path}: {lack}, then start this replica again. No data is damaged, and the replica will catch up"
+    )]
+    Lacks { path: PathBuf, lack: MissingResource },
+    /// A file or directory outside the database can't be read or written.
     #[error("{path}: {source}")]
-    File {
-        /// Which one.
-        path: PathBuf,
-        /// What the system says.
-        source: std::io::Error,
-    },
-    /// The rows of the state can't be read by this program.
+    File { path: PathBuf, source: std::io::Error },
+    /// This program can't read the rows of the stored state.
     #[error("the state can't be loaded: {0}")]
     State(#[from] brigade_kitchen::BadRow),
-    /// The kitchen goes by rules that this program does not know, or was told not to.
+    /// The kitchen uses a newer rules version than this program supports or its configuration allows.
     #[error(
-        "the kitchen goes by rules {found}, and this replica knows them up to {known}: start the release that wrote this directory, or \
-         a newer one (and take rules_max out of the configuration, if it is there). Nothing was changed"
+        "the kitchen uses rules version {found}, but this replica supports only versions up to {known}: start the release that wrote this directory, or \
+         a newer one, and remove rules_max from the configuration if it is set. Nothing was changed"
     )]
     NewerRules {
-        /// The kitchen's.
+        /// The kitchen's rules version.
         found: Rules,
-        /// This replica's newest.
+        /// The newest rules version that this replica may use.
         known: Rules,
     },
     /// openraft did not start.
@@ -62,23 +54,23 @@ pub enum Error {
     Raft(String),
 }
 
-/// A resource that a machine can run out of. The error is temporary and damages nothing.
+/// A resource that the machine has run out of. This does not damage any data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Lack {
+pub enum MissingResource {
     /// ENOSPC.
-    #[error("the disk is full: make room there")]
+    #[error("the disk is full: free some space")]
     Room,
     /// EMFILE and ENFILE.
     #[error("too many files are open: raise the limit (LimitNOFILE in systemd, ulimits in docker compose)")]
     Files,
     /// ENOMEM.
-    #[error("there is no memory left: end other programs, or give this one more")]
+    #[error("there is not enough memory: stop other programs, or give this one more memory")]
     Memory,
 }
 
-impl Lack {
-    /// Finds the resource in an error text of the system or of RocksDB. Wrapped errors offer nothing but text.
-    pub fn in_text(text: &str) -> Option<Self> {
+impl MissingResource {
+    /// Detects the missing resource from the text of an error message, because a wrapped error contains nothing else.
+    pub fn find_in_text(text: &str) -> Option<Self> {
         let known = [
             ("No space left on device", Self::Room),
             ("Too many open files", Self::Files),
@@ -89,134 +81,134 @@ impl Lack {
 }
 
 impl Error {
-    /// Returns `Lacks` if a missing resource is the cause, otherwise the same error.
-    pub(crate) fn or_lack(self, data_dir: &std::path::Path) -> Self {
-        match Lack::in_text(&self.to_string()) {
+    /// Returns `Lacks` if a missing resource is the cause, otherwise `self`.
+    pub(crate) fn or_missing_resource(self, data_dir: &std::path::Path) -> Self {
+        match MissingResource::find_in_text(&self.to_string()) {
             Some(lack) => Self::Lacks { path: data_dir.to_owned(), lack },
             None => self,
         }
     }
 }
 
-/// Why a proposal got no reply. Unless it says otherwise, the command may or may not be applied later.
+/// Why a proposal failed. Unless the variant says otherwise, the command may still be applied later.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// Another node leads, or none does. The command was not appended here.
-    #[error("this replica does not lead{}", .leader.as_ref().map_or(String::new(), |l| format!("; node {} does, at {}", l.node, l.api)))]
+    /// Another node is the leader, or there is no leader. The command was not appended.
+    #[error("this replica is not the leader{}", .leader.as_ref().map_or(String::new(), |l| format!("; node {} is, at {}", l.node, l.api)))]
     NotLeader {
-        /// Who leads, as far as this replica knows.
+        /// The current leader, as far as this replica knows.
         leader: Option<LeaderInfo>,
     },
-    /// This node calls itself leader but no majority has answered it lately. The command was not appended.
-    #[error("no majority of the replicas answers")]
+    /// This node still considers itself the leader, but no majority has responded to it recently. The command was not appended.
+    #[error("too few replicas are responding to form a majority")]
     NoQuorum,
-    /// The time limit ended, or the entry was replaced by another leader's: it may be applied, or not.
-    #[error("the outcome is unknown: it may have been applied")]
+    /// The time limit passed, or another leader's entry replaced this one. The command may or may not have been applied.
+    #[error("the outcome is unknown: the change may have been applied")]
     Unknown,
     /// The command is too large for the log. It was not appended.
-    #[error("the command has {bytes} bytes; the log takes {bytes_max}")]
+    #[error("the command is {bytes} bytes long, but the log accepts at most {bytes_max}")]
     TooLarge {
-        /// Its size as a log record.
+        /// Size of the command as a log record.
         bytes: usize,
-        /// The limit.
         bytes_max: usize,
     },
-    /// The command is of newer rules than those that hold. It was not appended.
+    /// The command needs a newer rules version than the kitchen currently uses. It was not appended.
     #[error(
-        "this needs rules {needs}, and the kitchen goes by rules {rules} until every replica's program knows newer ones"
+        "this needs rules version {needs}, but the kitchen uses version {rules} until all replicas support a newer one"
     )]
     RulesTooOld {
-        /// The rules that first have it.
+        /// The oldest rules version that supports the command.
         needs: Rules,
-        /// Those that hold.
+        /// The kitchen's current rules version.
         rules: Rules,
     },
-    /// The replica is shutting down, or stopped by an error.
+    /// The replica is shutting down, or was stopped by an error.
     #[error("this replica has stopped")]
     Stopped,
 }
 
-/// Why a linearizable read is not possible here and now.
+/// Why a linearizable read failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    /// Ask the leader.
-    #[error("this replica does not lead")]
+    /// This replica is not the leader. Send the request to the leader.
+    #[error("this replica is not the leader")]
     NotLeader {
-        /// Who leads, as far as this replica knows.
+        /// The current leader, as far as this replica knows.
         leader: Option<LeaderInfo>,
     },
-    /// No majority confirmed in time that this node still leads.
-    #[error("no majority of the replicas answers")]
+    /// No majority confirmed in time that this node is still the leader.
+    #[error("too few replicas are responding to form a majority")]
     NoQuorum,
-    /// The replica is shutting down, or stopped by an error.
+    /// The replica is shutting down, or was stopped by an error.
     #[error("this replica has stopped")]
     Stopped,
 }
 
-/// Why leadership stayed, or why it is unclear who leads.
+/// Why leadership was not handed over, or why it is unclear which node leads.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransferError {
-    /// Only the leader can hand over.
-    #[error("this replica does not lead")]
+    /// Only the leader can hand over leadership.
+    #[error("this replica is not the leader")]
     NotLeader,
-    /// The target is no other voter.
-    #[error("node {0} is no other voter of this cluster")]
+    /// The target is not one of the other voters.
+    #[error("node {0} is not one of the other voters")]
     NoSuchVoter(NodeId),
-    /// The target votes, and is not in charge.
-    #[error("node {0} is a witness, or in maintenance: it is not in charge")]
+    /// The target is a witness or in maintenance, so it can't take charge.
+    #[error("node {0} can't take charge: it is a witness or in maintenance")]
     OnSideline(NodeId),
-    /// There is nobody to hand over to.
-    #[error("no other replica may be in charge: they are witnesses, or in maintenance")]
+    /// Every other voter is a witness or in maintenance.
+    #[error("no other replica can take charge: all are witnesses or in maintenance")]
     Nobody,
-    /// Nobody took over in time. This node takes no more writes in this term; a peer is elected when its lease ends.
+    /// No other node took over in time. This node no longer accepts writes in this term. The others elect a leader when this node's lease ends.
     #[error("no other replica took over in time")]
     TimedOut,
-    /// The replica is shutting down, or stopped by an error.
+    /// The replica is shutting down, or was stopped by an error.
     #[error("this replica has stopped")]
     Stopped,
 }
 
-/// Why a replica did not join or leave.
+/// Why a change to the members, or to a node's maintenance status, failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MemberError {
-    /// Only the leader changes members.
-    #[error("this replica does not lead")]
+    /// Only the leader can change the members.
+    #[error("this replica is not the leader")]
     NotLeader,
-    /// Nobody would be left to vote.
-    #[error("it is the last voter of this cluster")]
+    /// The cluster would have no voters left.
+    #[error("the last voter can't leave the cluster")]
     LastVoter,
-    /// The voters that answer now are too few: the change could not be finished, or the cluster could not go on after it.
+    /// Too few voters are responding, so the change could not be completed, or would leave the cluster without a majority.
     #[error(
-        "the voters would be {voters:?}, and {missing:?} can't be reached: the kitchen would stand still until they are back. \
-         Start them, or replace them, first"
+        "the voters would be {voters:?}, but {missing:?} can't be reached: the kitchen would stop until they are back. Start or \
+         replace them first"
     )]
     NoQuorum {
-        /// Those that do not answer.
+        /// Voters that are not responding.
         missing: Vec<NodeId>,
-        /// The voters after the change.
+        /// Voters after the change.
         voters: Vec<NodeId>,
     },
-    /// Every other node is a witness, in maintenance, or does not answer.
-    #[error("nobody could be in charge without node {0}: the others are witnesses, in maintenance, or do not answer")]
+    /// Every other node is a witness, in maintenance, or not responding.
+    #[error("no node could take charge without node {0}: the others are witnesses, in maintenance, or not responding")]
     NobodyElse(NodeId),
-    /// The change makes no sense.
-    #[error("the change is refused: {0}")]
+    /// The change is invalid, or the affected node did not accept it.
+    #[error("the change was rejected: {0}")]
     Refused(String),
-    /// It did not catch up, or no majority agreed, in time. The change may still happen; repeating it is safe.
+    /// The new replica did not catch up in time, or no majority confirmed the change in time. The change may still take
+    /// effect. It is safe to repeat the request.
     #[error("the change was not confirmed in time")]
     TimedOut,
-    /// The replica is shutting down, or stopped by an error.
+    /// The replica is shutting down, or was stopped by an error.
     #[error("this replica has stopped")]
     Stopped,
 }
 
-/// Why the events after an index can't be listed.
+/// Why `events_after` failed.
 #[derive(Debug, thiserror::Error)]
 pub enum EventsError {
-    /// They are no longer, or never were, in this replica's ring (it is bounded, and snapshots bring none).
-    #[error("events up to index {floor} are gone from this replica's ring; read the state and go on from there")]
+    /// This replica's ring no longer contains the requested events. The ring has a limited size, and snapshots contain no events.
+    #[error("this replica no longer has the events up to index {floor}: read the state, and continue from there")]
     Gone {
-        /// The ring is complete after this index.
+        /// The ring contains all events after this index.
         floor: u64,
     },
     /// The database can't be read.

@@ -1,7 +1,8 @@
-//! The ring of the last events in the database, so that a stream can go on where it stopped, on any replica.
+//! Keeps recent events in a ring buffer in the database, so that clients can resume an event stream where it stopped, on any replica.
 //!
-//! Written in the batch of the entry that caused them. Snapshots carry none: a replica that was brought up by one starts its ring
-//! there, and says so (`EventsError::Gone`). Events are for observing; nothing decides by them.
+//! An entry's events are written in the same batch as its other changes. Snapshots contain no events. On a replica that
+//! installed a snapshot, the ring starts at the snapshot's index, and requests for earlier events fail with
+//! `EventsError::Gone`. Events are only for observers, and no decision depends on them.
 
 use std::io;
 
@@ -13,13 +14,14 @@ use super::log_store::log_key;
 use super::store::{EVENTS, Store, key};
 use super::types::Observed;
 
-/// How many log indices the ring covers, at least.
+/// Minimum number of log indices that the ring covers.
 pub const RING_INDICES: u64 = 50_000;
 
-/// Old events are dropped once per this many indices: one tombstone each time.
+/// Number of log indices between two deletions of old events. Each deletion leaves one tombstone.
 const PRUNE_EVERY: u64 = 2_048;
 
-/// Adds what one entry caused to its batch, and prunes now and then, by index alone: all replicas do the same.
+/// Adds an entry's events to its batch, and prunes the ring at regular intervals. Pruning depends only on the index, so
+/// all replicas prune at the same entries.
 pub(crate) fn put(store: &Store, batch: &mut WriteBatch, observed: &Observed) {
     if !observed.events.is_empty() {
         batch.put_cf(store.cf(EVENTS), log_key(observed.index), encode(observed));
@@ -32,17 +34,17 @@ pub(crate) fn put(store: &Store, batch: &mut WriteBatch, observed: &Observed) {
     }
 }
 
-/// Empties the ring; it is complete from `floor` on.
+/// Empties the ring. From now on, it contains all events after index `floor`.
 pub(crate) fn clear(store: &Store, batch: &mut WriteBatch, floor: u64) {
     batch.delete_range_cf(store.cf(EVENTS), log_key(0), log_key(u64::MAX));
     store.put_meta(batch, key::EVENTS_FLOOR, &floor);
 }
 
-/// At most `limit` entries with events, behind `index`.
+/// Returns the next entries after `index`, up to `limit`. Entries without events are omitted.
 pub(crate) fn after(store: &Store, index: u64, limit: usize) -> Result<Vec<Observed>, EventsError> {
     let rows = store.scan(EVENTS, log_key(index.saturating_add(1)).to_vec(), None).take(limit);
     let events = rows.map(|row| decode(&row?.1)).collect::<io::Result<_>>()?;
-    // After the scan, so that what a prune took away meanwhile is noticed.
+    // The floor is read after the scan, so that events deleted during the scan are noticed.
     match store.meta(key::EVENTS_FLOOR)? {
         Some(floor) if index < floor => Err(EventsError::Gone { floor }),
         _ => Ok(events),

@@ -1,6 +1,7 @@
-//! Fail-stop: the first error after which this replica must not go on.
+//! Fail-stop: records the first error after which this replica must not continue.
 //!
-//! Nothing here ends the process: `node.rs` watches and exits (code 70). Nothing clears it: a sync that failed is never retried.
+//! This module does not end the process. The program watches for the error and exits with `EXIT_CODE`. The error is
+//! never cleared, because a failed sync must not be retried.
 
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use tokio::sync::watch;
 /// Exit code for a process that stopped because its storage or Raft failed (EX_SOFTWARE).
 pub const EXIT_CODE: i32 = 70;
 
-/// Raised once, by whoever meets the error first.
+/// The reason why this replica must stop. Only the first reason is kept.
 #[derive(Clone, Debug)]
 pub(crate) struct Fatal(watch::Sender<Option<Arc<str>>>);
 
@@ -20,30 +21,30 @@ impl Default for Fatal {
 }
 
 impl Fatal {
-    /// Keeps the first reason and wakes whoever watches.
+    /// Records the reason if it is the first, and wakes all watchers.
     pub fn raise(&self, why: impl Into<String>) {
         let why: Arc<str> = why.into().into();
         self.0.send_if_modified(|reason| {
             let first = reason.is_none();
             if first {
-                tracing::error!(reason = %why, "This replica stops: {why}");
+                tracing::error!(reason = %why, "This replica is stopping: {why}");
                 *reason = Some(why);
             }
             first
         });
     }
 
-    /// The reason, once there is one.
+    /// Returns the reason, if there is one.
     pub fn reason(&self) -> Option<Arc<str>> {
         self.0.borrow().clone()
     }
 
-    /// Becomes Some when the replica must stop.
+    /// Returns a receiver whose value becomes Some when the replica must stop.
     pub fn watch(&self) -> watch::Receiver<Option<Arc<str>>> {
         self.0.subscribe()
     }
 
-    /// Passes a result through, and raises if it is an error.
+    /// Returns `result` unchanged. If it is an error, calls `raise` with it.
     pub fn check<T, E: std::fmt::Display>(&self, doing: &str, result: Result<T, E>) -> Result<T, E> {
         if let Err(error) = &result {
             self.raise(format!("{doing}: {error}"));
@@ -52,7 +53,7 @@ impl Fatal {
     }
 }
 
-/// Raises if it is dropped by a panic: openraft would not tell that its worker is gone.
+/// A guard that calls `raise` if it is dropped during a panic. Needed because openraft does not report that its worker has ended.
 pub(crate) struct PanicGuard(pub Fatal, pub &'static str);
 
 impl Drop for PanicGuard {

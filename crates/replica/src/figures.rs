@@ -1,5 +1,6 @@
-//! Figures with a million archived orders, printed: how long a replica takes to start again, and how long another one takes to stand in the place
-//! of a lost one. `make figures-archive`; ignored otherwise, as it takes minutes and some 15 GB of disk. Passes if the limits are kept.
+//! Measures a kitchen with a million archived orders: how long it takes to restart and to replace a replica, and the
+//! throughput during a backup. Run with `make bench-archive`. Ignored by default, because it takes several minutes and
+//! about 15 GB of disk space. Fails if a time limit is exceeded.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -19,10 +20,10 @@ use super::fatal::Fatal;
 use super::store::{ARCHIVE, Store};
 use super::{Options, Peer, RaftNode, server};
 
-/// As many as a busy site's clients, and more.
+/// Number of concurrent writers. Even a busy kitchen does not have more clients.
 const WRITERS: u64 = 16;
 const ORDERS: u64 = 1_000_000;
-/// So long an ended order of one or two pizzas is in the archive, and its line of the food-safety record.
+/// Sizes in bytes of an archived order with one or two pizzas, and of its food-safety record.
 const ROW_BYTES: [usize; 2] = [1_000, 1_300];
 const SNAPSHOT_EVERY: u64 = 100;
 const RESTART_LIMIT: Duration = Duration::from_secs(2);
@@ -35,11 +36,11 @@ struct Site {
     snapshot_every: u64,
 }
 
-const FOUNDERS: [NodeId; 3] = [1, 2, 3];
+const MEMBERS: [NodeId; 3] = [1, 2, 3];
 
 impl Site {
-    /// Three nodes that run, with a million orders each.
-    async fn founded(snapshot_every: u64) -> Self {
+    /// Starts three nodes with a million archived orders each.
+    async fn start(snapshot_every: u64) -> Self {
         let mut addresses = BTreeMap::new();
         let mut held = vec![];
         for id in 1..=4 {
@@ -49,24 +50,25 @@ impl Site {
         drop(held);
         let dir = std::env::var_os("FIGURES_DIR").map_or_else(tempfile::tempdir, tempfile::tempdir_in).unwrap();
         let mut site = Self { dir, addresses, running: BTreeMap::new(), snapshot_every };
-        for id in FOUNDERS {
-            site.run(id, &FOUNDERS).await;
+        for id in MEMBERS {
+            site.run(id, &MEMBERS).await;
         }
         site.write(1).await;
-        for id in FOUNDERS {
+        for id in MEMBERS {
             site.stop(id).await;
             let (dir, began) = (site.dir(id), Instant::now());
             tokio::task::spawn_blocking(move || fill(&dir)).await.unwrap();
             println!("node {id}: {ORDERS} orders written in {:?}", began.elapsed());
         }
-        for id in FOUNDERS {
-            let took = site.run(id, &FOUNDERS).await;
+        for id in MEMBERS {
+            let took = site.run(id, &MEMBERS).await;
             println!("node {id}: started in {took:?}, {} MB", bytes_in(&site.dir(id)) >> 20);
         }
         site
     }
 
-    /// Entries a second that so many writers get through, one after the other each, for so long or until `is_over`.
+    /// Returns the number of entries per second that `WRITERS` concurrent writers achieve. Measures until `span` has
+    /// passed or `is_over` returns true.
     async fn throughput(&self, span: Duration, is_over: impl Fn() -> bool) -> f64 {
         let (leader, began, done) = (self.leader().await, Instant::now(), Arc::new(AtomicU64::new(0)));
         let over = CancellationToken::new();
@@ -97,11 +99,11 @@ impl Site {
         self.dir.path().join(format!("node{id}"))
     }
 
-    /// Starts a node that knows these; returns when it knows a leader, if there is to be one.
+    /// Starts a node that is configured with the peers in `known`, and returns how long the start took.
     async fn run(&mut self, id: NodeId, known: &[NodeId]) -> Duration {
         let peer = |id: &NodeId| (*id, Peer { peer: self.addresses[id].to_string(), api: String::new() });
         let mut options = Options::new("figures", id, self.dir(id), known.iter().map(peer).collect());
-        // So that the newcomer gets a snapshot: the log does not go back to its beginning.
+        // No old log entries are kept, so that the new replica needs a snapshot.
         (options.snapshot_every, options.log_keep) = (self.snapshot_every, 0);
         let listener = TcpListener::bind(self.addresses[&id]).await.unwrap();
         let began = Instant::now();
@@ -135,22 +137,22 @@ impl Site {
         let command = Command::TakeCharge { node: 1, incarnation: 1, gap_measured: false, kitchen: String::new() };
         let mut left = entries;
         while left > 0 {
-            // A machine that writes gigabytes may elect another leader meanwhile.
+            // While the machine is writing gigabytes, another node may become the leader.
             left -= u64::from(self.leader().await.propose(command.clone(), None).await.is_ok());
         }
     }
 }
 
-/// Rows as long as apply would write them, and as hard to compress as text with ids and times is.
+/// Writes rows that are as long as real ones, and as hard to compress as text with IDs and times.
 fn fill(dir: &Path) {
     let store = Store::open(&dir.join("db"), false, Fatal::default()).unwrap();
-    let mut chance = 1_u64;
+    let mut random = 1_u64;
     let mut text = |length: usize| {
         let mut text = Vec::with_capacity(length + 16);
         while text.len() < length {
-            chance = chance.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             text.extend(b"attempt-of-");
-            text.extend((chance >> 44).to_string().bytes());
+            text.extend((random >> 44).to_string().bytes());
         }
         text
     };
@@ -173,37 +175,41 @@ fn bytes_in(dir: &Path) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a figure: minutes, and 15 GB"]
-async fn a_million_archived_orders_hold_up_neither_a_restart_nor_a_replacement() {
-    let mut site = Site::founded(SNAPSHOT_EVERY).await;
-    let founders = FOUNDERS;
+#[ignore = "benchmark: takes several minutes and 15 GB"]
+async fn restart_and_replacement_with_million_archived_orders_are_fast() {
+    let mut site = Site::start(SNAPSHOT_EVERY).await;
+    let members = MEMBERS;
     let began = Instant::now();
     site.write(SNAPSHOT_EVERY + SNAPSHOT_EVERY / 2).await;
-    let is_cut = |node: &RaftNode| node.status().purged.is_some_and(|index| index > 0);
-    while !site.running.values().all(|(node, _)| is_cut(node)) {
+    let is_purged = |node: &RaftNode| node.status().purged.is_some_and(|index| index > 0);
+    while !site.running.values().all(|(node, _)| is_purged(node)) {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    println!("three snapshots at once in {:?}, {} MB with it", began.elapsed(), bytes_in(&site.dir(1)) >> 20);
+    println!(
+        "all three nodes created a snapshot in {:?}, node 1 uses {} MB",
+        began.elapsed(),
+        bytes_in(&site.dir(1)) >> 20
+    );
     let mut longest = Duration::ZERO;
-    for id in founders {
+    for id in members {
         site.stop(id).await;
     }
-    for id in founders {
-        let took = site.run(id, &founders).await;
-        println!("node {id}: started again, with its snapshot, in {took:?}");
+    for id in members {
+        let took = site.run(id, &members).await;
+        println!("node {id}: restarted with its snapshot in {took:?}");
         longest = longest.max(took);
     }
     site.write(1).await;
     let leader = site.leader().await;
-    let lost = founders.into_iter().find(|id| *id != leader.node_id()).unwrap();
+    let lost = members.into_iter().find(|id| *id != leader.node_id()).unwrap();
     site.stop(lost).await;
     std::fs::remove_dir_all(site.dir(lost)).unwrap();
     let began = Instant::now();
     site.run(4, &[leader.node_id(), 4]).await;
     let peer = Peer { peer: site.addresses[&4].to_string(), api: String::new() };
-    // As `ctl` does: a machine that writes gigabytes may elect another leader meanwhile.
+    // Retries, as `ctl` does, because another node may become the leader while the machine is writing gigabytes.
     while let Err(error) = site.leader().await.replace(lost, 4, peer.clone()).await {
-        println!("asked again: {error}");
+        println!("retrying: {error}");
     }
     let replaced = began.elapsed();
     println!("node {lost} replaced by node 4 in {replaced:?}, {} MB", bytes_in(&site.dir(4)) >> 20);
@@ -218,14 +224,14 @@ async fn a_million_archived_orders_hold_up_neither_a_restart_nor_a_replacement()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a figure: minutes, and 10 GB"]
-async fn a_copy_of_a_million_archived_orders_leaves_most_of_the_throughput() {
-    let mut site = Site::founded(u64::MAX / 4).await;
+#[ignore = "benchmark: takes several minutes and 10 GB"]
+async fn measure_throughput_during_backup_of_million_archived_orders() {
+    let mut site = Site::start(u64::MAX / 4).await;
     let long = Duration::from_secs(10);
-    for who in ["the one in charge", "a follower"] {
+    for who in ["the leader", "a follower"] {
         let before = site.throughput(long, || false).await;
         let leader = site.leader().await.node_id();
-        let node = FOUNDERS.into_iter().find(|id| (*id == leader) == (who != "a follower")).unwrap();
+        let node = MEMBERS.into_iter().find(|id| (*id == leader) == (who != "a follower")).unwrap();
         let (node, path) = (site.running[&node].0.clone(), site.dir.path().join("copy"));
         let began = Instant::now();
         let copy = std::thread::spawn(move || node.back_up(CopyFile::create(&path).unwrap()).unwrap().sync_all());
@@ -235,12 +241,12 @@ async fn a_copy_of_a_million_archived_orders_leaves_most_of_the_throughput() {
         let after = site.throughput(long, || false).await;
         let usual = (before + after) / 2.0;
         println!(
-            "a copy of {} MB from {who} in {took:?}: {during:.0} entries a second with {WRITERS} writers, {before:.0} before and {after:.0} after: {:.0} %",
+            "a backup of {} MB from {who} took {took:?}: {during:.0} entries per second with {WRITERS} writers, {before:.0} before and {after:.0} after: {:.0}%",
             bytes >> 20,
             100.0 * during / usual
         );
     }
-    for id in FOUNDERS {
+    for id in MEMBERS {
         site.stop(id).await;
     }
 }

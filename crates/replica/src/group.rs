@@ -1,7 +1,8 @@
-//! Group commit: what many callers propose in the same moment goes into the log as one write, with one round to the followers.
+//! Group commit: concurrent proposals are appended to the log in one write, with one round trip to the followers.
 //!
-//! Without it every proposal would be a write of its own: whoever hands one to openraft wakes it, and tokio runs what was woken before the
-//! next caller. Nothing waits for company here: a group is sent as soon as everybody who is ready has had a turn.
+//! Without it, every proposal would need its own write, because a proposal wakes openraft's task, and tokio runs that
+//! task before the next caller. Proposals are not delayed to form larger groups: a group is sent as soon as all callers
+//! that are ready to run have added their proposals.
 
 use std::sync::Arc;
 
@@ -16,19 +17,19 @@ use brigade_kitchen::Entry;
 use super::node::Raft;
 use super::types::{Proposal, Types};
 
-/// What became of a proposal.
+/// The result of a proposal.
 pub(super) type Written = Result<WriteResponse<Types>, RaftError<Types, ClientWriteError<Types>>>;
 
-/// Proposals that are not handed to openraft yet, each with who waits for it.
+/// Proposals that have not been passed to openraft yet, each with the channel for its result.
 #[derive(Default)]
 pub(super) struct Group {
     waiting: Mutex<Vec<(Proposal, oneshot::Sender<Written>)>>,
-    /// Held from when a group is taken until openraft has it: the next one, of another thread, must not overtake it.
+    /// Locked while a group is being passed to openraft, so that the next group, from another thread, can't overtake it.
     hand_over: tokio::sync::Mutex<()>,
 }
 
 impl Group {
-    /// Puts an entry into the log, and waits until it is applied here.
+    /// Appends an entry to the log, and waits until it is applied on this node.
     pub async fn write(self: &Arc<Self>, raft: &Raft, entry: Arc<Entry>) -> Written {
         let (done, written) = oneshot::channel();
         if self.join(Proposal(entry), done) {
@@ -37,7 +38,7 @@ impl Group {
         written.await.unwrap_or(Err(RaftError::Fatal(Fatal::Stopped)))
     }
 
-    /// True for the first of a group, who sees to it that it is sent.
+    /// Adds a proposal to the group. Returns true if it is the first one. Its caller must then send the group.
     fn join(&self, proposal: Proposal, done: oneshot::Sender<Written>) -> bool {
         let mut waiting = self.waiting.lock();
         waiting.push((proposal, done));
@@ -49,17 +50,17 @@ impl Group {
     }
 }
 
-/// Hands the group over once all who are ready have joined it, and tells everybody what became of his proposal.
+/// Hands the group to openraft once all ready callers have joined it, then gives each caller its result.
 async fn send(group: Arc<Group>, raft: Raft) {
     tokio::task::yield_now().await;
     let in_turn = group.hand_over.lock().await;
     let (proposals, waiting): (Vec<_>, Vec<_>) = group.take().into_iter().unzip();
-    // On an error everybody's channel is dropped, which says that openraft has stopped.
+    // On an error, all channels are dropped, which tells the callers that openraft has stopped.
     let Ok(mut written) = raft.client_write_many(proposals).await else { return };
     drop(in_turn);
     for done in waiting {
         let Some(written) = written.next().await else { return };
-        // Who gave up has gone.
+        // Sending fails only if the caller has given up.
         let _ = done.send(written.map_err(RaftError::Fatal).and_then(|written| written.map_err(RaftError::APIError)));
     }
 }
@@ -75,13 +76,13 @@ mod tests {
     }
 
     #[test]
-    fn the_first_of_a_group_sends_for_all_who_join_before_it_is_taken() {
+    fn only_caller_of_first_proposal_must_send_group() {
         let (group, done) = (Group::default(), || oneshot::channel().0);
         assert!(group.join(proposal(), done()));
         assert!(!group.join(proposal(), done()));
         assert!(!group.join(proposal(), done()));
         assert_eq!(group.take().len(), 3);
-        assert!(group.join(proposal(), done()), "the next group has a first one too");
+        assert!(group.join(proposal(), done()), "the next group has its own first proposal");
         assert_eq!(group.take().len(), 1);
     }
 }

@@ -1,8 +1,10 @@
-//! Who this data directory belongs to and what it has promised, in a file outside RocksDB: the guard against amnesia.
+//! The identity file of a data directory. It records which replica the directory belongs to, and what that replica has acknowledged.
 //!
-//! A voter that forgot a vote or a synced entry can help to elect a leader without an acknowledged write. No mode of RocksDB
-//! notices a deleted log file, so this file remembers cluster, node, disk, the highest vote and a floor of the log, and
-//! `verify` compares before any peer is answered. Nothing here repairs anything.
+//! A voter that has lost a vote or a synced entry can help elect a leader that lacks an acknowledged write. RocksDB
+//! does not detect a deleted write-ahead log in any recovery mode. The identity file is therefore kept outside the
+//! database. It records the cluster, the node, the disk, the highest vote, and the floor: the index up to which the log
+//! must be complete. `verify` compares them with the database before the replica responds to any peer. This module does
+//! not repair anything.
 
 use std::fs;
 use std::io;
@@ -20,20 +22,20 @@ use super::types::Vote;
 /// Name of the file in the data directory.
 pub(super) const FILE: &str = "identity.json";
 
-/// A vote as people can read it: ordered by term, then node, then whether a majority granted it.
+/// A Raft vote in readable form. Votes are compared by term, then by node, then by `committed`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct VoteSeen {
-    /// Raft's term.
+    /// Raft term.
     pub term: u64,
-    /// Who asked for the vote.
+    /// The node that asked for the vote.
     pub node: NodeId,
-    /// True once a majority granted it.
+    /// True if a majority has granted the vote.
     pub committed: bool,
 }
 
 impl std::fmt::Display for VoteSeen {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let by = if self.committed { "a majority's vote" } else { "a vote" };
+        let by = if self.committed { "a committed vote" } else { "a vote" };
         write!(f, "{by} for node {} in term {}", self.node, self.term)
     }
 }
@@ -44,106 +46,93 @@ impl VoteSeen {
     }
 }
 
-/// The content of the file.
+/// Content of the identity file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
-    /// The cluster that this disk is part of.
+    /// The cluster that this disk belongs to.
     pub cluster: String,
-    /// The node whose votes and entries it keeps.
+    /// The node whose votes and log entries are on this disk.
     pub node: NodeId,
-    /// Drawn when the directory was first used; the database holds the same.
+    /// Random ID, generated when the directory was first used. The database contains the same ID.
     pub disk: String,
-    /// True until the database exists for the first time: nothing has been promised yet.
+    /// True until the database has been created. Until then, the replica has not acknowledged anything.
     pub fresh: bool,
-    /// The highest vote that was answered.
+    /// The highest vote that this replica has acknowledged.
     pub vote: Option<VoteSeen>,
-    /// Log entries up to here were synced (at most `FLOOR_EVERY` old while entries come).
+    /// All log entries up to this index have been synced. While entries are arriving, the value is at most `FLOOR_EVERY` old.
     pub floor: Option<u64>,
-    /// Grows by one with every change of this file. Peers remember it: who shows a lower one than before is an old copy.
+    /// Version number of this file, which increases by one with every change. Peers remember it, so they recognize an old copy by its lower number.
     #[serde(default)]
     pub edition: u64,
 }
 
-/// What the database holds, to be compared with the identity.
+/// Content of the database that is compared with the identity file.
 #[derive(Clone, Debug)]
-pub(crate) struct Found {
+pub(crate) struct DatabaseContent {
     pub disk: Option<String>,
     pub vote: Option<VoteSeen>,
     pub last_log: Option<u64>,
 }
 
-/// Why this data directory must not serve.
+/// Why this data directory must not be used.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// It was made for another node or cluster.
+    /// The directory belongs to another node or cluster.
     #[error(
         "the data directory belongs to node {node} of cluster {cluster:?}: give this replica its own directory, or start it \
-         with the id and cluster that the directory was made for"
+         with the ID and cluster that the directory was created for"
     )]
-    Foreign {
-        /// Its cluster.
-        cluster: String,
-        /// Its node.
-        node: NodeId,
-    },
+    Foreign { cluster: String, node: NodeId },
     /// The database is gone.
     #[error(
-        "the database is gone from a data directory that has voted or stored entries: put it back, or take node {node} out \
-         of the cluster, empty the directory and let it join under a new node id"
+        "the database is gone from a data directory that was already in use: put it back, or take node {node} out \
+         of the cluster, empty the directory and let it join under a new node ID"
     )]
-    DatabaseGone {
-        /// This node.
-        node: NodeId,
-    },
+    DatabaseGone { node: NodeId },
     /// The identity file is gone.
     #[error(
         "{FILE} is gone but a database is present: put the file back, or take this replica out of the cluster, empty the \
-         directory and let it join under a new node id"
+         directory and let it join under a new node ID"
     )]
     IdentityGone,
-    /// The database was copied from elsewhere.
+    /// The database was copied from another directory.
     #[error(
-        "the database carries disk id {found:?}, {FILE} says {expected:?}: one of them was copied here. Put back the matching \
-         one, or let this replica join under a new node id"
+        "the database has disk ID {found:?}, but {FILE} says {expected:?}: one of them was copied here. Put back the matching \
+         one, or let this replica join under a new node ID"
     )]
     ForeignDatabase {
-        /// What the file says.
+        /// Disk ID in the identity file.
         expected: String,
-        /// What the database says.
+        /// Disk ID in the database.
         found: String,
     },
-    /// A vote that was answered is not in the database.
+    /// The database lacks a vote that this replica had acknowledged.
     #[error(
-        "the database knows {}, but {expected} was answered: it is an old copy or lost synced writes. Take this replica out of \
-         the cluster, empty its data directory and let it join under a new node id (docs/RECOVERY.md)",
+        "the database has {}, but {expected} was acknowledged: it is an old copy or has lost synced writes. Take this replica out of \
+         the cluster, empty its data directory and let it join under a new node ID (docs/operate/replicas.md)",
         .found.as_ref().map_or("no vote".to_owned(), ToString::to_string)
     )]
     VoteLost {
-        /// The highest vote that was answered.
+        /// The highest vote that this replica has acknowledged.
         expected: VoteSeen,
-        /// What the database holds.
+        /// The highest vote in the database.
         found: Option<VoteSeen>,
     },
-    /// Synced entries are not in the database.
+    /// The database lacks entries that were synced.
     #[error(
-        "the log ends {}, but entries up to {expected} were synced: it is an old copy or lost synced writes. Take this replica \
-         out of the cluster, empty its data directory and let it join under a new node id (docs/RECOVERY.md)",
+        "the log ends {}, but entries up to {expected} were synced: it is an old copy or has lost synced writes. Take this replica \
+         out of the cluster, empty its data directory and let it join under a new node ID (docs/operate/replicas.md)",
         .found.map_or("before its first entry".to_owned(), |index| format!("at entry {index}"))
     )]
     LogLost {
-        /// The floor.
+        /// Index up to which entries were synced.
         expected: u64,
-        /// The last entry.
+        /// Index of the last entry in the log.
         found: Option<u64>,
     },
-    /// The file can't be read or written.
+    /// The identity file can't be read or written.
     #[error("{path}: {source}")]
-    File {
-        /// Which one.
-        path: PathBuf,
-        /// What is wrong.
-        source: io::Error,
-    },
+    File { path: PathBuf, source: io::Error },
 }
 
 impl Identity {
@@ -152,18 +141,18 @@ impl Identity {
         Self { cluster: cluster.to_owned(), node, disk, fresh: true, vote: None, floor: None, edition: 0 }
     }
 
-    /// Remembers a vote if it is higher.
-    pub(crate) fn see_vote(&mut self, vote: VoteSeen) {
+    /// Records a vote if it is higher than the recorded one.
+    pub(crate) fn record_vote(&mut self, vote: VoteSeen) {
         self.vote = self.vote.max(Some(vote));
     }
 
-    /// The log is about to end here.
+    /// Lowers the floor, because the log is about to be truncated after `to`.
     pub(crate) fn lower_floor(&mut self, to: Option<u64>) {
         self.floor = self.floor.min(to);
     }
 
-    /// Compares what was promised with what the database holds.
-    pub(crate) fn verify(&self, found: &Found) -> Result<(), Error> {
+    /// Checks that the database contains everything that this replica has acknowledged.
+    pub(crate) fn verify(&self, found: &DatabaseContent) -> Result<(), Error> {
         let disk = found.disk.clone().unwrap_or_default();
         if disk != self.disk {
             return Err(Error::ForeignDatabase { expected: self.disk.clone(), found: disk });
@@ -180,17 +169,17 @@ impl Identity {
     }
 }
 
-/// The identity with its place on disk.
+/// The identity file: its path and its content.
 #[derive(Debug)]
 pub(crate) struct IdentityFile {
     path: PathBuf,
     identity: Identity,
-    /// The edition that is on disk, for who shows it to peers.
+    /// The version number on disk, shared with the code that sends it to peers.
     edition: Arc<AtomicU64>,
 }
 
 impl IdentityFile {
-    /// Reads the file of this directory, or makes one if the directory is new.
+    /// Reads the identity file of this directory, or creates one if the directory is new.
     pub fn open(data_dir: &Path, database: bool, cluster: &str, node: NodeId) -> Result<Self, Error> {
         let path = data_dir.join(FILE);
         let known = read(&path).map_err(|source| Error::File { path: path.clone(), source })?;
@@ -211,23 +200,22 @@ impl IdentityFile {
         Ok(file)
     }
 
-    /// Puts an identity into a directory that has none.
+    /// Creates the identity file in a directory that has none.
     pub fn create(data_dir: &Path, identity: Identity) -> io::Result<()> {
         let edition = Arc::new(AtomicU64::new(identity.edition));
         Self { path: data_dir.join(FILE), identity, edition }.update(|_| ())
     }
 
-    /// What the file says.
     pub fn identity(&self) -> &Identity {
         &self.identity
     }
 
-    /// The edition that is on disk, now and later.
+    /// Returns a shared counter with the version number on disk, which is updated with every change to the file.
     pub fn edition(&self) -> Arc<AtomicU64> {
         self.edition.clone()
     }
 
-    /// Changes the content; returns once the new file is on disk under its name.
+    /// Changes the content. The new file is on disk under its final name when this returns.
     pub fn update(&mut self, change: impl FnOnce(&mut Identity)) -> io::Result<()> {
         let before = self.identity.clone();
         change(&mut self.identity);
@@ -235,7 +223,7 @@ impl IdentityFile {
             return Ok(());
         }
         self.identity.edition += 1;
-        let text = serde_json::to_vec_pretty(&self.identity).expect("an identity is plain data");
+        let text = serde_json::to_vec_pretty(&self.identity).expect("an identity can be written as JSON");
         files::replace(&self.path, text, files::PUBLIC)?;
         self.edition.store(self.identity.edition, Ordering::Release);
         Ok(())
@@ -254,27 +242,27 @@ fn read(path: &Path) -> io::Result<Option<Identity>> {
 mod tests {
     use super::*;
 
-    fn found(identity: &Identity) -> Found {
-        Found { disk: Some(identity.disk.clone()), vote: identity.vote, last_log: identity.floor }
+    fn found(identity: &Identity) -> DatabaseContent {
+        DatabaseContent { disk: Some(identity.disk.clone()), vote: identity.vote, last_log: identity.floor }
     }
 
     #[test]
-    fn what_was_promised_must_be_in_the_database() {
+    fn verify_rejects_database_that_lacks_acknowledged_data() {
         let vote = VoteSeen { term: 3, node: 2, committed: false };
         let identity = Identity { vote: Some(vote), floor: Some(9), ..Identity::new("c", 1) };
         assert!(identity.verify(&found(&identity)).is_ok());
-        let copied = Found { disk: Some("other".into()), ..found(&identity) };
+        let copied = DatabaseContent { disk: Some("other".into()), ..found(&identity) };
         assert!(matches!(identity.verify(&copied), Err(Error::ForeignDatabase { .. })));
-        let forgot = Found { vote: Some(VoteSeen { node: 1, ..vote }), ..found(&identity) };
+        let forgot = DatabaseContent { vote: Some(VoteSeen { node: 1, ..vote }), ..found(&identity) };
         assert!(matches!(identity.verify(&forgot), Err(Error::VoteLost { .. })));
         for last_log in [None, Some(8)] {
-            let short = Found { last_log, ..found(&identity) };
+            let short = DatabaseContent { last_log, ..found(&identity) };
             assert!(matches!(identity.verify(&short), Err(Error::LogLost { expected: 9, .. })));
         }
     }
 
     #[test]
-    fn a_directory_is_new_once_and_keeps_its_disk_id() {
+    fn used_directory_keeps_its_identity() {
         let dir = tempfile::tempdir().unwrap();
         let mut file = IdentityFile::open(dir.path(), false, "c", 1).unwrap();
         file.update(|identity| identity.fresh = false).unwrap();
@@ -286,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn a_start_that_was_cut_short_is_repeated() {
+    fn interrupted_first_start_can_be_repeated() {
         let dir = tempfile::tempdir().unwrap();
         let first = IdentityFile::open(dir.path(), false, "c", 1).unwrap();
         let again = IdentityFile::open(dir.path(), false, "c", 1).unwrap();

@@ -1,8 +1,8 @@
-//! Puts a snapshot's rows in the place of the database's, so that a crash at any moment is recovered from.
+//! Replaces the rows in the database with those of a snapshot. If a crash interrupts the installation, the next start completes it.
 //!
-//! The file is complete, checked and durable before a marker in `meta` names it; the marker goes in the same batch that sets the
-//! applied index. A start that finds the marker does the whole again from the file. Rows that are the same on both sides are left
-//! alone, so readers of the archive never see a hole.
+//! Once the snapshot file is complete, verified and on disk, its name is written to `meta` as a marker. The batch that
+//! sets the applied index also removes the marker. If a replica finds the marker at startup, it repeats the whole
+//! installation from the file. Unchanged rows stay in place, so readers of the archive never see a gap.
 
 use std::io;
 
@@ -29,7 +29,7 @@ pub(crate) fn install(
 ) -> io::Result<Kitchen> {
     let meta = shelf.check_content(snapshot.path())?;
     if meta.last_log_id != expected.last_log_id {
-        return Err(invalid("the snapshot covers something else than what was announced"));
+        return Err(invalid("the snapshot does not end at the announced entry"));
     }
     let name = shelf.put(&meta, &snapshot)?;
     store.put_meta_synced(key::INSTALLING, &name)?;
@@ -37,7 +37,7 @@ pub(crate) fn install(
     load_kitchen(store)
 }
 
-/// At start: finishes what a crash cut short.
+/// Completes an installation that a crash interrupted. Called at startup.
 pub(crate) fn resume(store: &Store, shelf: &Shelf) -> io::Result<()> {
     match store.meta::<String>(key::INSTALLING)? {
         Some(name) => replace_rows(store, shelf, &name),
@@ -45,7 +45,7 @@ pub(crate) fn resume(store: &Store, shelf: &Shelf) -> io::Result<()> {
     }
 }
 
-/// The kitchen that the rows of the database describe.
+/// Loads the kitchen from the rows of the database.
 pub(crate) fn load_kitchen(store: &Store) -> io::Result<Kitchen> {
     let rows = store.scan(STATE, vec![], None).collect::<io::Result<Vec<_>>>()?;
     let rows = rows.into_iter().map(|(key, value)| (key.into_vec(), value.into_vec()));
@@ -71,7 +71,7 @@ fn replace_rows(store: &Store, shelf: &Shelf, name: &str) -> io::Result<()> {
     store.write_synced(last)
 }
 
-/// Walks through the file and the database side by side; both are in key order.
+/// Replaces the rows of a column family with those of a snapshot file. Reads both in key order, and writes only the differences.
 struct Merge<'a> {
     store: &'a Store,
     family: &'static str,
@@ -152,8 +152,8 @@ mod tests {
         store.scan(family, vec![], None).map(|row| row.map(|(k, v)| (k.into_vec(), v.into_vec())).unwrap()).collect()
     }
 
-    /// A snapshot on the shelf, and its name.
-    fn shelved(shelf: &Shelf, state: &Pairs, archive: &Pairs) -> String {
+    /// Adds a snapshot to the snapshot directory, and returns its name.
+    fn add_snapshot(shelf: &Shelf, state: &Pairs, archive: &Pairs) -> String {
         let applied = LogId { index: 77, ..openraft::testing::log_id::<super::super::types::Types>(3, 1, 0) };
         let meta = SnapshotMeta { last_log_id: Some(applied), ..SnapshotMeta::default() };
         let file = shelf.temporary().unwrap();
@@ -165,14 +165,14 @@ mod tests {
     }
 
     #[test]
-    fn a_crash_in_the_middle_of_an_installation_is_recovered_from_at_the_next_start() {
+    fn interrupted_installation_is_completed_at_next_start() {
         let dir = tempfile::tempdir().unwrap();
         let (state, archive) = (numbered(0..900, "new"), numbered((0..30_000).step_by(3), "done"));
         let name = {
             let (store, shelf) = opened(dir.path());
-            let name = shelved(&shelf, &state, &archive);
+            let name = add_snapshot(&shelf, &state, &archive);
             store.put_meta_synced(key::INSTALLING, &name).unwrap();
-            // As a crash leaves it: some rows are new, some old, some are gone.
+            // The database after a crash: some rows are new, some are old, and some are missing.
             fill(&store, STATE, &numbered((0..2_000).step_by(7), "old"));
             fill(&store, STATE, &state[..100].to_vec());
             fill(&store, ARCHIVE, &numbered((0..40_000).step_by(2), "old"));
@@ -191,22 +191,22 @@ mod tests {
     }
 
     #[test]
-    fn an_installation_whose_file_is_damaged_stops_the_start() {
+    fn start_fails_if_snapshot_of_interrupted_installation_is_damaged() {
         let dir = tempfile::tempdir().unwrap();
         let (_store, shelf) = opened(dir.path());
-        let name = shelved(&shelf, &numbered(0..10, "new"), &vec![]);
+        let name = add_snapshot(&shelf, &numbered(0..10, "new"), &vec![]);
         let path = dir.path().join("snapshots").join(&name);
         let mut bytes = std::fs::read(&path).unwrap();
         let last = bytes.len() - 1;
         bytes[last] ^= 1;
         std::fs::write(&path, bytes).unwrap();
         assert!(Shelf::open(dir.path().join("snapshots"), "c", Rules::NEWEST, Some(&name)).is_err());
-        assert!(path.exists(), "evidence stays");
+        assert!(path.exists(), "the damaged file is kept for analysis");
     }
 
     #[test]
-    #[ignore = "a figure: run it alone, with --nocapture"]
-    fn a_hundred_thousand_archived_orders_need_less_than_100_mb() {
+    #[ignore = "benchmark: run it alone, with --nocapture"]
+    fn reading_large_archive_needs_less_than_100_mb_of_memory() {
         let dir = tempfile::tempdir().unwrap();
         let (store, shelf) = opened(dir.path());
         for chunk in 0..100 {

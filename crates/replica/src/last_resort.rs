@@ -1,9 +1,10 @@
-//! What a node on the sideline does beside voting: it campaigns as a last resort, and hands leadership back at once.
+//! Lets a sidelined node become the leader as a last resort, and hand over leadership as soon as possible.
 //!
-//! An entry may be on the dead leader and on the witness only. Then no other node can be elected before it has that entry, and the witness
-//! alone can give it: it leads for a moment, and takes charge of nothing. It waits until the others have had the time for an
-//! election of their own. Campaigning runs beside everything else on every node, and does nothing on one that is not on the sideline; who calls
-//! `hand_back` is `leader/`.
+//! If the leader dies, the witness may be the only running node that has stored the last entry. The other nodes can't
+//! be elected without that entry, and only the witness can supply it. The witness therefore leads briefly, without
+//! taking charge. Before it campaigns, it gives the others enough time to elect one of themselves.
+//!
+//! The campaign task runs on every node, but does nothing unless the node is sidelined. The controller's `leader` module calls `hand_back`.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
@@ -18,25 +19,24 @@ use super::node::{Inner, RaftNode};
 use super::quorum;
 use super::sideline::Sideline;
 
-/// So many of the longest elections pass without a leader before a node on the sideline campaigns.
+/// A sidelined node campaigns if there has been no leader for this many times the maximum election timeout.
 const ELECTIONS_MISSED: u32 = 3;
 
-/// How often a node on the sideline looks.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+/// How often a sidelined node checks whether there is a leader.
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Starts `follow`.
 pub(super) fn watch(inner: &Arc<Inner>) {
     tokio::spawn(follow(Arc::downgrade(inner)));
 }
 
-/// Ends with the replica.
+/// Campaigns while this node is sidelined and there is no leader. Runs until the replica stops.
 async fn follow(inner: Weak<Inner>) {
     let Some(mut own) = inner.upgrade().map(|inner| RaftNode::of(inner).watch_sideline()) else { return };
     let started = Instant::now();
     let mut campaigned = started;
     while let Some(node) = inner.upgrade().map(RaftNode::of) {
         own.mark_unchanged();
-        // Openraft campaigns by itself only where somebody may take charge.
+        // Lets openraft start elections only on nodes that are allowed to take charge.
         node.raft().runtime_config().elect(node.sideline().is_none());
         let patience = Duration::from_millis(node.options().election_max_ms) * ELECTIONS_MISSED;
         if node.sideline().is_some() && !node.is_stopped() {
@@ -46,69 +46,76 @@ async fn follow(inner: Weak<Inner>) {
                 campaign(&node).await;
             }
         }
-        let stands_aside = node.sideline().is_some();
+        let is_sidelined = node.sideline().is_some();
         drop(node);
         tokio::select! {
-            () = tokio::time::sleep(LOOK_EVERY), if stands_aside => {}
+            () = tokio::time::sleep(CHECK_INTERVAL), if is_sidelined => {}
             changed = own.changed() => if changed.is_err() { return },
         }
     }
 }
 
-/// Asks the others first whether they would vote for it: nobody does who hears a leader, or has more of the log.
+/// Campaigns, starting with a pre-vote. The others reject it if they hear from a leader or if their logs are ahead.
 async fn campaign(node: &RaftNode) {
     if node.raft().trigger().elect(true).await.is_ok() && node.status().leader.is_none() {
-        tracing::debug!("No node leads: this one, on the sideline, asks for votes as a last resort");
+        tracing::debug!(
+            "There is no leader. This node is a witness or in maintenance, but is asking for votes as a last resort"
+        );
     }
 }
 
 impl RaftNode {
-    /// Why this node must not be in charge; None: it may be.
+    /// Returns why this node must not take charge, or None if it is allowed to.
     pub fn sideline(&self) -> Option<Sideline> {
-        self.sidelines().own()
+        self.sidelines().own_status()
     }
 
-    /// Wakes whoever waits until `sideline` says something else.
+    /// Returns a receiver that is woken when the result of `sideline` may have changed.
     pub fn watch_sideline(&self) -> watch::Receiver<bool> {
         self.sidelines().watch_own()
     }
 
-    /// The same of another node, as far as this one was told.
+    /// Like `sideline`, but for another node, as last announced.
     pub fn sideline_of(&self, node: NodeId) -> Option<Sideline> {
         self.sidelines().of(node)
     }
 
-    /// The voters beside this one that may be in charge and answer; for a leader, which alone hears them.
-    pub fn able_others(&self) -> BTreeSet<NodeId> {
+    /// Returns the other voters that are responding and are allowed to take charge. Call this only on the leader,
+    /// because only the leader knows which voters are responding.
+    pub fn eligible_successors(&self) -> BTreeSet<NodeId> {
         let metrics = self.metrics();
-        let heard = quorum::heard(&metrics, quorum::heard_limit(self.options()));
+        let heard = quorum::responding_members(&metrics, quorum::response_limit(self.options()));
         let voters = metrics.membership_config.voter_ids().filter(|id| *id != self.node_id() && heard.contains(id));
         voters.filter(|id| self.sideline_of(*id).is_none()).collect()
     }
 
-    /// Hands leadership to a node that may be in charge, as soon as one has stored what this node had when it was elected. Called on a
-    /// node that leads and is on the sideline, again and again, never during a tenure.
+    /// Hands leadership to a node that is allowed to take charge, provided that it has stored all entries that this
+    /// node had when it was elected. Called repeatedly while a sidelined node leads, never while a node is in charge.
     pub async fn hand_back(&self) {
-        let Some(to) = self.has_caught_up() else { return };
+        let Some(to) = self.find_successor() else { return };
         match self.transfer_leadership(Some(to)).await {
-            Ok(leader) => tracing::info!("This node is on the sideline: it handed leadership to node {leader}"),
+            Ok(leader) => {
+                tracing::info!("This node is a witness or in maintenance, and has handed leadership to node {leader}")
+            }
             Err(error) => {
-                tracing::warn!(%error, "This node is on the sideline, leads, and could not hand over to node {to}")
+                tracing::warn!(%error, "This node is a witness or in maintenance, but could not hand leadership to node {to}")
             }
         }
     }
 
-    /// One of them that has stored an entry of this term, and so all that was there before.
-    fn has_caught_up(&self) -> Option<NodeId> {
+    /// Returns the most up-to-date node that is allowed to take charge. Considers only nodes that have stored an entry
+    /// from the current term, and therefore all earlier entries.
+    fn find_successor(&self) -> Option<NodeId> {
         let metrics = self.metrics();
         let replication = metrics.replication.as_ref()?;
         let stored = |id: &NodeId| replication.get(id).copied().flatten();
-        let of_this_term = |id: &NodeId| stored(id).is_some_and(|at| at.leader_id.term == metrics.current_term);
-        self.able_others().into_iter().filter(of_this_term).max_by_key(|id| stored(id).map(|at| at.index))
+        let is_from_this_term = |id: &NodeId| stored(id).is_some_and(|at| at.leader_id.term == metrics.current_term);
+        self.eligible_successors().into_iter().filter(is_from_this_term).max_by_key(|id| stored(id).map(|at| at.index))
     }
 
-    /// How long this node has heard of no leader and given no vote; None if it never did since it started. The leader that it names may be
-    /// long dead: without a majority nobody takes its place.
+    /// Returns how long ago this node last heard from a leader or granted a vote, or None if neither has happened since
+    /// it started. The leader in the status can't be used for this: without a majority, it still shows a dead leader
+    /// for a long time.
     pub async fn silence(&self) -> Option<Duration> {
         let heard = self.raft().with_raft_state(|state| state.vote_last_modified()).await;
         heard.ok().flatten().map(|at| at.elapsed())

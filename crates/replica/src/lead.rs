@@ -1,6 +1,6 @@
-//! Leadership on purpose: founding the cluster once, and handing over.
+//! Creates the cluster, and hands over leadership on request.
 //!
-//! Elections are openraft's. Nothing here runs by itself.
+//! openraft runs the elections. This module acts only when it is called.
 
 use std::time::Duration;
 
@@ -15,8 +15,9 @@ use super::node::RaftNode;
 use super::types::RaftMetrics;
 
 impl RaftNode {
-    /// Founds the cluster if this node has the lowest id of its options and nothing was ever stored here; else does nothing. Safe
-    /// to call on every node at every start: one node alone founds, and a founded one refuses. True if this call did it.
+    /// Creates the cluster if this node has the lowest ID of the configured peers and has never stored anything.
+    /// Returns true if this call created it. Safe to call on every node at every start: only one node creates the
+    /// cluster, and an existing cluster is not changed.
     pub async fn bootstrap(&self) -> Result<bool, Error> {
         let failed = |e: &dyn std::fmt::Display| Error::Raft(e.to_string());
         let peers = &self.options().peers;
@@ -33,10 +34,11 @@ impl RaftNode {
         }
     }
 
-    /// Hands leadership to `to`, or to the voter that has stored most and may be in charge; returns the new leader.
+    /// Hands leadership to `to`, or to the most up-to-date voter that is allowed to take charge. Returns the new leader.
     ///
-    /// openraft may say yes and do nothing, so this watches for the new leader and tries the next voter. From the first try on
-    /// this node accepts no entries and sends no heartbeats: if nobody takes over, the others elect when its lease ends.
+    /// openraft may accept the request and do nothing. This method therefore waits until another node leads, and tries
+    /// the next voter if this does not happen. After the first attempt, this node accepts no entries and sends no
+    /// heartbeats. If no node takes over, the others elect a leader when this node's lease ends.
     pub async fn transfer_leadership(&self, to: Option<NodeId>) -> Result<NodeId, TransferError> {
         let metrics = self.metrics();
         if !self.is_leading() {
@@ -52,7 +54,7 @@ impl RaftNode {
         Err(TransferError::TimedOut)
     }
 
-    /// Some(the new leader), or None when an election would have ended by now.
+    /// Waits until another node is the leader, and returns its ID. Returns None if this takes longer than an election.
     async fn wait_for_other_leader(&self) -> Result<Option<NodeId>, TransferError> {
         let limit = Instant::now() + Duration::from_millis(3 * self.options().election_max_ms);
         let mut metrics = self.raft().metrics();
@@ -69,7 +71,8 @@ impl RaftNode {
         }
     }
 
-    /// The wanted voter first, then the others, whoever has stored most first. Nobody on the sideline: it would hand over again.
+    /// Returns the voters to try: first `to`, then the others, starting with the most up-to-date one. Omits sidelined
+    /// nodes, because they would immediately hand leadership over again.
     fn candidates(&self, metrics: &RaftMetrics, to: Option<NodeId>) -> Result<Vec<NodeId>, TransferError> {
         let mut others: Vec<NodeId> = metrics.membership_config.voter_ids().filter(|id| *id != metrics.id).collect();
         match to {

@@ -1,10 +1,14 @@
-//! The replicated log of a kitchen: openraft over one RocksDB, between replicas by HTTP.
+//! A kitchen's replicated log: openraft, with a RocksDB database for storage and HTTP between the replicas.
 //!
-//! `RaftNode` is what other layers see: start it, propose commands, read the kitchen, watch. This is the only place that names
-//! openraft and rocksdb. It knows the kitchen's interface and never what a command means (but TakeCharge, whose fields it fills).
+//! Other layers use `RaftNode` to start a replica, propose commands, read the kitchen's state and watch for changes.
+//! Only this crate uses openraft and RocksDB. It applies commands without interpreting them, with two exceptions: it
+//! fills in the fields of `TakeCharge`, and it rejects a `RaiseRules` command for a rules version that this program
+//! does not support.
 //!
-//! Writing: `propose` → `group` → openraft → `log_store` (written) → `writer` (synced) → majority → `state_machine` (applied, one batch)
-//! → answer. Starting: `open` → `identity` → `store` → `install` (what a crash cut short) → openraft → `server`.
+//! Write path: `propose` → `group` → openraft → `log_store` (written) → `writer` (synced) → a majority of replicas →
+//! `state_machine` (applied in one batch) → reply.
+//!
+//! Startup: `open` → `identity` → `store` → `install` (completes an interrupted installation) → openraft → `server`.
 
 mod archive;
 pub mod backup;
@@ -57,7 +61,7 @@ mod suite;
 
 pub use archive::ArchiveRow;
 pub use clock::{Anchor, ReplicatedClock, Stamp};
-pub use error::{Error, EventsError, Lack, MemberError, ProposeError, ReadError, TransferError};
+pub use error::{Error, EventsError, MemberError, MissingResource, ProposeError, ReadError, TransferError};
 pub use events::RING_INDICES;
 pub use fatal::EXIT_CODE;
 pub use identity::{Error as IdentityError, Identity, VoteSeen};
@@ -71,7 +75,7 @@ pub use status::{LeaderInfo, Role, Status};
 pub use types::{Observed, Peer};
 pub use wire::Refused;
 
-/// How the tests of decoders bend what was valid; shared with tests/decoders.
+/// Generates mutated input for the decoder tests. Shared with tests/decoders.
 #[cfg(test)]
 #[path = "../../../tests/support/mutation.rs"]
 mod mutation;

@@ -1,7 +1,8 @@
-//! The Raft log and the vote, as openraft writes and reads them.
+//! Stores the Raft log and the vote for openraft.
 //!
-//! An append is written at once (so that it can be read and sent to followers) and answered by `writer` after the sync. What was
-//! written last is read from memory (`tail`). Nothing here syncs by itself, and nothing here is called but by openraft.
+//! Appended entries are written immediately, so that they can be read and sent to followers. `writer` confirms them
+//! after the sync. The newest entries are read from memory (`tail`). This module never syncs. Only openraft reads and
+//! writes through `LogStore`.
 
 use std::fmt::Debug;
 use std::io;
@@ -20,18 +21,17 @@ use super::tail::Tail;
 use super::types::{LogEntry, LogId, Types, Vote};
 use super::writer::{Job, Writer};
 
-/// The log over the database. Clones share everything.
+/// The log in the database. All clones share the same log.
 #[derive(Clone)]
 pub(crate) struct LogStore {
     store: Arc<Store>,
     writer: Writer,
-    /// The first index that is not purged. Reads start here, so that they never walk over the tombstones of purges.
+    /// The first index that has not been purged. Reads start here, so that they never scan the tombstones of purged entries.
     first: Arc<AtomicU64>,
     tail: Arc<Tail>,
 }
 
 impl LogStore {
-    /// The log of an opened database.
     pub fn new(store: Arc<Store>, writer: Writer) -> io::Result<Self> {
         let purged: Option<LogId> = store.meta(key::PURGED)?;
         let first = AtomicU64::new(purged.map_or(0, |id| id.index + 1));
@@ -58,7 +58,7 @@ impl LogStore {
         for row in self.store.scan(LOG, log_key(from).to_vec(), Some(log_key(to).to_vec())) {
             let entry = self.decode(&row?.1)?;
             if entries.last().is_some_and(|last| last.log_id.index + 1 != entry.log_id.index) {
-                return Err(invalid(format!("the log has a hole before entry {}", entry.log_id.index)));
+                return Err(invalid(format!("the log has a gap before entry {}", entry.log_id.index)));
             }
             entries.push(entry);
         }
@@ -66,7 +66,8 @@ impl LogStore {
     }
 }
 
-/// The last entry of the log, or else what was purged last. Also used at start, before there is a `LogStore`.
+/// Returns the last purged log ID and the last log ID. They are equal if the log is empty. Also used at startup, before
+/// a `LogStore` exists.
 pub(crate) fn last_log_id(store: &Store) -> io::Result<(Option<LogId>, Option<LogId>)> {
     let purged: Option<LogId> = store.meta(key::PURGED)?;
     let mut options = ReadOptions::default();
@@ -77,12 +78,12 @@ pub(crate) fn last_log_id(store: &Store) -> io::Result<(Option<LogId>, Option<Lo
     Ok((purged, last.map(|entry| entry.log_id).or(purged)))
 }
 
-/// The key of a log entry: sorts like the index.
+/// Returns the key of a log entry. Keys sort by index.
 pub(crate) fn log_key(index: u64) -> [u8; 8] {
     index.to_be_bytes()
 }
 
-/// `[from, to)` of any range of indices.
+/// Converts any range of indices to `[from, to)`.
 fn bounds(range: &impl RangeBounds<u64>) -> (u64, u64) {
     let from = match range.start_bound() {
         Bound::Included(&at) => at,
@@ -157,7 +158,7 @@ impl RaftLogStorage<Types> for LogStore {
         self.writer.wait(|done| Job::LowerFloor(keep, done)).await?;
         let mut batch = WriteBatch::default();
         batch.delete_range_cf(self.store.cf(LOG), log_key(keep.map_or(0, |index| index + 1)), log_key(u64::MAX));
-        // No sync: what replaces these entries comes later in the same write-ahead log, and is synced.
+        // No sync is needed: the entries that replace these are written later to the same write-ahead log, and are synced.
         self.store.write(batch)?;
         self.tail.truncate_after(keep);
         Ok(())

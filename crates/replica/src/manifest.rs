@@ -1,10 +1,15 @@
-//! The torn end of a MANIFEST, RocksDB's own record of its files: zeros where the last record was being written when the power went.
+//! Repairs RocksDB's MANIFEST (its list of database files) if the last record is torn. A power failure during a write
+//! can leave zeros at the end of the file.
 //!
-//! RocksDB opens no such database, and replicas that work in step may be hit at once. This finds the torn record, lets others look at the
-//! database without it, and cuts it off, with the file as it was kept beside the database. It cuts nothing else: a record that is
-//! damaged in any other way, or that anything follows, stays where it is and is refused. Zeros that reach beyond the record in which they
-//! begin are of several records, which may have been whole and counted on: without them a database opens that lacks whole tables, as the
-//! write-ahead log that they released is gone, and the log's end does not tell. Called by `open` alone, which decides.
+//! RocksDB does not open such a database. A power failure can damage all replicas in this way, because they write at
+//! almost the same time. This module finds the torn record, lets the caller inspect the database without it, and
+//! removes it. A copy of the original file is kept next to the database.
+//!
+//! Nothing else is removed. If a record is damaged in any other way, or if anything follows it, the file stays as it is
+//! and the database is not opened. If the zeros extend beyond one record, they have replaced several records, which may
+//! have been complete and in use. Without those records, the database would open but lack whole tables. The write-ahead
+//! log of those tables has been deleted, so the end of the remaining log would not reveal the loss. Only `open` uses
+//! this module, and decides whether to remove the record.
 
 use std::fs::{self, File};
 use std::io;
@@ -12,30 +17,30 @@ use std::path::{Path, PathBuf};
 
 use brigade_net::files;
 
-/// RocksDB writes its logs in blocks of this size; no record crosses the end of one.
+/// RocksDB writes its logs in blocks of this size. No record crosses the end of a block.
 const BLOCK: usize = 32 * 1_024;
 
-/// Checksum, length and type in front of each record.
+/// Size of the checksum, length and type that precede each record, in bytes.
 const HEADER: usize = 7;
 
-/// So many zeros at the end are no part of what RocksDB writes there: a record that was whole once and has one wrong byte may end in a few.
+/// Minimum number of zeros at the end of a torn record. A complete record with one wrong byte may also end in a few zeros.
 const ZEROS_MIN: usize = 8;
 
-/// A MANIFEST whose last record was being written.
+/// A MANIFEST whose last record is incomplete.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Torn {
-    /// The database.
+pub(crate) struct TornManifest {
+    /// Directory of the database.
     db: PathBuf,
-    /// Name of the file.
+    /// Name of the MANIFEST.
     name: String,
-    /// All records that are whole.
+    /// All complete records.
     whole: Vec<u8>,
-    /// How many bytes lie behind them.
+    /// Number of bytes after the complete records.
     pub behind: usize,
 }
 
-impl Torn {
-    /// Looks at the MANIFEST in use. None if its end is not torn, whatever else may be wrong with it.
+impl TornManifest {
+    /// Reads the current MANIFEST. Returns None if the last record is not torn, even if the file is damaged in another way.
     pub fn find(db: &Path) -> io::Result<Option<Self>> {
         let name = fs::read_to_string(db.join("CURRENT"))?.trim_end().to_owned();
         let mut whole = fs::read(db.join(&name))?;
@@ -45,26 +50,26 @@ impl Torn {
         Ok(Some(Self { db: db.to_owned(), name, whole, behind }))
     }
 
-    /// Shows the database as it would be without the torn record. Nothing on disk is changed by it.
-    pub fn look<T>(&self, look: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
-        let beside = self.db.with_extension("look");
-        remove(&beside)?;
-        fs::create_dir(&beside)?;
+    /// Calls `inspect` with the path of a copy of the database that lacks the torn record. The database itself is not modified.
+    pub fn inspect_without_torn_record<T>(&self, inspect: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
+        let copy = self.db.with_extension("look");
+        remove(&copy)?;
+        fs::create_dir(&copy)?;
         for entry in fs::read_dir(&self.db)? {
             let name = entry?.file_name();
-            // RocksDB locks and renames those of the directory that it opens.
+            // LOCK and LOG files are not linked, because RocksDB locks or renames them in the directory that it opens.
             let is_its_own = name.to_string_lossy().starts_with("LO");
             if !is_its_own && name.to_str() != Some(&self.name) {
-                fs::hard_link(self.db.join(&name), beside.join(&name))?;
+                fs::hard_link(self.db.join(&name), copy.join(&name))?;
             }
         }
-        fs::write(beside.join(&self.name), &self.whole)?;
-        let seen = look(&beside);
-        remove(&beside)?;
+        fs::write(copy.join(&self.name), &self.whole)?;
+        let seen = inspect(&copy);
+        remove(&copy)?;
         seen
     }
 
-    /// Cuts the torn record off, durably. Where the file is kept as it was.
+    /// Removes the torn record from the MANIFEST, and syncs the change. Returns the path of a copy of the original file.
     pub fn cut(&self) -> io::Result<PathBuf> {
         let (path, kept) = (self.db.join(&self.name), self.db.with_file_name(format!("{}.torn", self.name)));
         fs::copy(&path, &kept)?;
@@ -81,7 +86,7 @@ fn remove(dir: &Path) -> io::Result<()> {
     }
 }
 
-/// Where the torn record begins, if the file ends in one: from somewhere inside it on there are zeros and nothing else.
+/// Returns the position of the last record if it is torn: its beginning was written, but the rest consists of zeros.
 fn torn_at(bytes: &[u8]) -> Option<usize> {
     let mut at = 0;
     let claimed = loop {
@@ -102,13 +107,13 @@ fn torn_at(bytes: &[u8]) -> Option<usize> {
     (is_last && bytes.len() - written >= ZEROS_MIN).then_some(at)
 }
 
-/// True if the checksum in front of a record is that of its type and content, masked as RocksDB does.
+/// Returns true if the checksum of a record matches its type and content. RocksDB masks the checksum before it stores it.
 fn is_whole(record: &[u8]) -> bool {
     let stored = u32::from_le_bytes([record[0], record[1], record[2], record[3]]);
     stored == crc32c(&record[HEADER - 1..]).rotate_right(15).wrapping_add(0xa282_ead8)
 }
 
-/// CRC-32C (Castagnoli, reflected), bit by bit: a MANIFEST has a few kilobytes.
+/// Computes a CRC-32C (Castagnoli, reflected) bit by bit, which is fast enough for the few kilobytes of a MANIFEST.
 fn crc32c(bytes: &[u8]) -> u32 {
     let step = |crc: u32, _| if crc & 1 == 1 { (crc >> 1) ^ 0x82f6_3b78 } else { crc >> 1 };
     !bytes.iter().fold(!0, |crc, byte| (0..8).fold(crc ^ u32::from(*byte), step))
@@ -128,7 +133,7 @@ mod tests {
         record
     }
 
-    /// Two records, the second of which has lost all from `kept` on.
+    /// Returns two records, and the position of the second one. From byte `kept` on, the second record contains only zeros.
     fn torn(kept: usize) -> (Vec<u8>, usize) {
         let (mut bytes, last) = (record(b"the first edit"), record(&[7; 60]));
         let at = bytes.len();
@@ -138,50 +143,50 @@ mod tests {
     }
 
     #[test]
-    fn the_checksum_is_castagnolis() {
+    fn crc32c_matches_known_value() {
         assert_eq!(crc32c(b"123456789"), 0xe306_9283);
     }
 
     #[test]
-    fn a_last_record_that_ends_in_zeros_is_torn_wherever_they_begin_behind_its_length() {
+    fn last_record_ending_in_zeros_is_recognized_as_torn() {
         for kept in 5..=58 {
             let (bytes, at) = torn(kept);
-            assert_eq!(torn_at(&bytes), Some(at), "{kept} bytes of it were written");
+            assert_eq!(torn_at(&bytes), Some(at), "{kept} bytes of the record were written");
         }
     }
 
     #[test]
-    fn zeros_of_more_than_one_record_are_left_alone() {
+    fn zeros_extending_beyond_last_record_are_not_recognized_as_torn_record() {
         let (mut bytes, _) = torn(20);
         bytes.push(0);
-        assert_eq!(torn_at(&bytes), None, "what stood behind it may have been counted on");
+        assert_eq!(torn_at(&bytes), None, "the records that were lost may have been in use");
         for kept in 1..5 {
-            assert_eq!(torn_at(&torn(kept).0), None, "{kept} bytes do not tell how long it was");
+            assert_eq!(torn_at(&torn(kept).0), None, "{kept} bytes do not reveal the length of the record");
         }
     }
 
     #[test]
-    fn whole_files_and_all_other_damage_are_left_alone() {
+    fn intact_or_otherwise_damaged_file_has_no_torn_record() {
         let (whole, at) = torn(67);
         assert_eq!(torn_at(&whole), None, "nothing is damaged");
-        assert_eq!(torn_at(&whole[..whole.len() - 5]), None, "it ends early: RocksDB knows what to do");
+        assert_eq!(torn_at(&whole[..whole.len() - 5]), None, "the file is truncated, which RocksDB handles itself");
         for at in 0..whole.len() {
             let mut flipped = whole.clone();
             flipped[at] ^= 0x10;
-            assert_eq!(torn_at(&flipped), None, "byte {at} is wrong and nothing is zero");
+            assert_eq!(torn_at(&flipped), None, "byte {at} is wrong, but nothing was replaced with zeros");
         }
         let (mut followed, _) = torn(20);
         followed.extend(record(b"a later edit"));
-        assert_eq!(torn_at(&followed), None, "something follows");
+        assert_eq!(torn_at(&followed), None, "another record follows");
         let mut hole = whole.clone();
         hole[4..at].fill(0);
         assert_eq!(torn_at(&hole), None, "zeros in the middle");
         assert_eq!(torn_at(&[]), None);
-        assert_eq!(torn_at(&[0; 100]), None, "nothing of it is left");
+        assert_eq!(torn_at(&[0; 100]), None, "no part of the record is left");
     }
 
     #[test]
-    fn records_are_found_behind_the_end_of_a_block() {
+    fn torn_record_in_second_block_is_found() {
         let filler = BLOCK - 2 * HEADER - 3;
         let mut bytes = record(&vec![1; filler]);
         bytes.extend(record(&[]));

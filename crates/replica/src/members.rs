@@ -1,7 +1,8 @@
-//! Replicas that join and leave a running cluster. Called on the leader, by an operator's word.
+//! Adds, replaces and removes replicas of a running cluster. Called on the leader, at an operator's request.
 //!
-//! A newcomer learns first and votes when it has caught up. Nothing here gives a node id away twice: a replica that lost its disk
-//! is replaced by one with a new id. No change is begun that the voters that answer now could not finish (`quorum`).
+//! A new replica first receives the log, and gets a vote once it has caught up. A node ID is never reused: a replica
+//! that has lost its disk is replaced by one with a new ID. A change starts only if enough voters are responding to
+//! complete it (`quorum`).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,63 +19,66 @@ use super::node::RaftNode;
 use super::quorum;
 use super::types::{Peer, Types};
 
-/// How long a newcomer may take to catch up before `join` says that it has not.
+/// How long a new replica may take to catch up before the request fails.
 const CATCH_UP_LIMIT: Duration = Duration::from_secs(120);
 
-/// How often a leader looks whether enough voters have answered.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+/// How often the leader checks whether enough voters have responded.
+const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 impl RaftNode {
-    /// True for a voter, and for a newcomer that learns.
+    /// Returns true if the node is a voter or a learner.
     pub fn is_member(&self, node: NodeId) -> bool {
         self.metrics().membership_config.get_node(&node).is_some()
     }
 
-    /// Lets a new replica learn the log, waits until it has caught up, and gives it a vote. Safe to repeat.
+    /// Adds a new replica as a learner, waits until it has caught up, and gives it a vote. Safe to repeat.
     pub async fn join(&self, node: NodeId, peer: Peer) -> Result<(), MemberError> {
-        self.learn(node, peer).await?;
+        self.add_learner(node, peer).await?;
         let change = ChangeMembers::AddVoterIds(BTreeSet::from([node]));
-        self.check_quorum(&self.goal(|voters| voters.insert(node))).await?;
+        self.check_quorum(&self.voters_after(|voters| voters.insert(node))).await?;
         self.change(change, true).await
     }
 
-    /// Puts a new replica in the place of another, dead or alive: it learns, and when it has caught up one change gives it a vote and takes
-    /// the other's, so that the cluster never has a voter less than before. Safe to repeat from any point, also when the change was
-    /// begun by a leader that died.
+    /// Replaces a replica, dead or alive, with a new one. The new replica starts as a learner. Once it has caught up, a
+    /// single change gives it a vote and removes the vote of the old replica, so the cluster never has fewer voters
+    /// than before. Safe to repeat at any point, even if the leader that started the change has died.
     pub async fn replace(&self, old: NodeId, new: NodeId, peer: Peer) -> Result<(), MemberError> {
         let members = self.metrics().membership_config;
         let (is_gone, is_voter) = (members.get_node(&old).is_none(), members.voter_ids().any(|id| id == new));
         let refused = |why: String| Err(MemberError::Refused(why));
         match () {
-            () if old == new => return refused(format!("node {old} can't take its own place: give it a new number")),
+            () if old == new => {
+                return refused(format!("node {old} can't replace itself: give the new replica its own ID"));
+            }
             () if is_gone && is_voter && members.membership().get_joint_config().len() == 1 => return Ok(()),
-            () if is_gone && !is_voter => return refused(format!("node {old} is no member: let node {new} join")),
-            () if old == self.node_id() => return refused(format!("node {old} leads: hand leadership over first")),
-            () => self.learn(new, peer).await?,
+            () if is_gone && !is_voter => return refused(format!("node {old} is not a member: let node {new} join")),
+            () if old == self.node_id() => {
+                return refused(format!("node {old} is the leader: transfer leadership first"));
+            }
+            () => self.add_learner(new, peer).await?,
         }
-        self.check_quorum(&self.goal(|voters| voters.remove(&old) | voters.insert(new))).await?;
+        self.check_quorum(&self.voters_after(|voters| voters.remove(&old) | voters.insert(new))).await?;
         let vote = ChangeMembers::AddVoterIds(BTreeSet::from([new]));
         let unvote = ChangeMembers::RemoveVoters(BTreeSet::from([old]));
         self.change(ChangeMembers::Batch(vec![vote, unvote]), false).await?;
         match self.is_member(old) {
-            // It had no vote to lose.
+            // The old replica was a learner, so the change above did not remove it.
             true => self.change(ChangeMembers::RemoveNodes(BTreeSet::from([old])), true).await,
             false => Ok(()),
         }
     }
 
-    /// Adds a learner, and waits until it has stored what the log holds now.
-    async fn learn(&self, node: NodeId, peer: Peer) -> Result<(), MemberError> {
+    /// Adds a learner, and waits until it has stored everything that the log currently contains.
+    async fn add_learner(&self, node: NodeId, peer: Peer) -> Result<(), MemberError> {
         let members = self.metrics().membership_config;
         let known = members.get_node(&node);
         if let Some(known) = known.filter(|known| **known != peer) {
-            let why =
-                format!("node {node} is a member already, at {}: a new replica needs an id of its own", known.peer);
+            let why = format!("node {node} is already a member, at {}: give the new replica its own ID", known.peer);
             return Err(MemberError::Refused(why));
         }
-        // The lowest number of a file founds: such a newcomer would have founded a cluster of its own.
+        // The node with the lowest ID creates the cluster, so a new replica with an even lower ID would have created its own cluster.
         if let Some(lowest) = members.voter_ids().min().filter(|lowest| known.is_none() && node < *lowest) {
-            let why = format!("a new replica needs a number above {lowest}, the lowest of the members");
+            let why = format!("a new replica needs an ID above {lowest}, the lowest ID of the voters");
             return Err(MemberError::Refused(why));
         }
         let learn = self.raft().add_learner(node, peer, false);
@@ -83,8 +87,9 @@ impl RaftNode {
         timeout(CATCH_UP_LIMIT, stored).await.map_err(|_| MemberError::TimedOut)?
     }
 
-    /// openraft's own wait calls a learner caught up that lacks no more than a snapshot is worth: in a young kitchen that is everything,
-    /// also for a newcomer that nobody reaches.
+    /// Waits until a learner has stored the log up to `index`. openraft's own check accepts a learner that lags by less
+    /// than the snapshot threshold. In a new kitchen, that can be the whole log, so even an unreachable learner would
+    /// be accepted.
     async fn wait_until_stored(&self, node: NodeId, index: u64) -> Result<(), MemberError> {
         let mut metrics = self.raft().metrics();
         loop {
@@ -97,7 +102,7 @@ impl RaftNode {
         }
     }
 
-    /// Takes a replica's vote and removes it; one that is none of the members is removed already. The leader does not remove itself.
+    /// Removes a replica: first its vote, then its membership. Succeeds immediately if the node is not a member. The leader can't remove itself.
     pub async fn leave(&self, node: NodeId) -> Result<(), MemberError> {
         let members = self.metrics().membership_config;
         if members.voter_ids().eq([node]) {
@@ -107,42 +112,42 @@ impl RaftNode {
             return Ok(());
         }
         if node == self.node_id() {
-            return Err(MemberError::Refused(format!("node {node} leads: hand leadership over first")));
+            return Err(MemberError::Refused(format!("node {node} is the leader: transfer leadership first")));
         }
-        self.check_quorum(&self.goal(|voters| voters.remove(&node))).await?;
+        self.check_quorum(&self.voters_after(|voters| voters.remove(&node))).await?;
         self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node])), true).await?;
         self.change(ChangeMembers::RemoveNodes(BTreeSet::from([node])), true).await
     }
 
-    /// The voters as they are to be.
-    fn goal<T>(&self, change: impl FnOnce(&mut BTreeSet<NodeId>) -> T) -> BTreeSet<NodeId> {
+    /// Returns what the set of voters will be after `change`.
+    fn voters_after<T>(&self, change: impl FnOnce(&mut BTreeSet<NodeId>) -> T) -> BTreeSet<NodeId> {
         let members = self.metrics().membership_config;
         let mut voters = members.membership().get_joint_config().last().cloned().unwrap_or_default();
         change(&mut voters);
         voters
     }
 
-    /// Refuses what the voters that answer now could not decide, or what would leave too few of them to decide anything. What they answered
-    /// before does not count: one that died a moment ago would stop the kitchen. They have a second for it, as a leader that was just
-    /// elected has heard nobody yet.
-    async fn check_quorum(&self, goal: &BTreeSet<NodeId>) -> Result<(), MemberError> {
+    /// Refuses a change unless majorities of both the old and the new voters are responding. Only responses that arrive
+    /// after the start of this call count, because a voter that responded earlier may have died since then. The voters
+    /// have at least one second to respond, because a newly elected leader has not heard from any of them yet.
+    async fn check_quorum(&self, voters_after: &BTreeSet<NodeId>) -> Result<(), MemberError> {
         let began = Instant::now();
-        let given_up = began + quorum::heard_limit(self.options());
+        let given_up = began + quorum::response_limit(self.options());
         loop {
             let metrics = self.metrics();
             let now = metrics.membership_config.membership().get_joint_config().iter();
-            let heard = quorum::heard(&metrics, began.elapsed());
-            match now.chain([goal]).find_map(|voters| quorum::missing(voters, &heard)) {
+            let heard = quorum::responding_members(&metrics, began.elapsed());
+            match now.chain([voters_after]).find_map(|voters| quorum::missing(voters, &heard)) {
                 None => return Ok(()),
                 Some(missing) if Instant::now() > given_up => {
-                    return Err(MemberError::NoQuorum { missing, voters: goal.iter().copied().collect() });
+                    return Err(MemberError::NoQuorum { missing, voters: voters_after.iter().copied().collect() });
                 }
-                Some(_) => sleep(LOOK_EVERY).await,
+                Some(_) => sleep(CHECK_INTERVAL).await,
             }
         }
     }
 
-    /// `retain`: whether who loses its vote goes on learning.
+    /// Changes the members. If `retain` is set, a node that loses its vote remains a member, as a learner.
     async fn change(&self, change: ChangeMembers<NodeId, Peer>, retain: bool) -> Result<(), MemberError> {
         let changed = timeout(self.options().propose_limit, self.raft().change_membership(change, retain)).await;
         changed.map_err(|_| MemberError::TimedOut)?.map(|_| ()).map_err(|e| self.member_error(e))
@@ -153,7 +158,7 @@ impl RaftNode {
         match error {
             RaftError::Fatal(_) => MemberError::Stopped,
             RaftError::APIError(ForwardToLeader(_)) => MemberError::NotLeader,
-            // The last change is not committed yet: this one waits for it.
+            // The previous change is not committed yet, and this one must wait for it.
             RaftError::APIError(ChangeMembershipError(Change::InProgress(_))) => MemberError::TimedOut,
             RaftError::APIError(other) => MemberError::Refused(other.to_string()),
         }

@@ -1,7 +1,7 @@
-//! The client side between replicas: one request at a time and peer, over kept-alive HTTP/1.1 connections.
+//! HTTP client for requests to other replicas. It sends one request at a time to each peer, over persistent HTTP/1.1 connections.
 //!
-//! Every request has a deadline below the election timeout, except a snapshot. Heartbeats and snapshots have connections of their
-//! own, so that neither waits behind entries. Nothing here retries: openraft does.
+//! Except for snapshots, Raft requests time out before an election would start. Heartbeats and snapshots have their own
+//! connections, so that neither has to wait for log entries. Failed requests are retried by openraft, not here.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ use super::snapshot::SnapshotFile;
 use super::types::{Peer, Types, Vote};
 use super::wire::{self, Refused};
 
-/// Makes the clients that openraft asks for. Clones share their connections.
+/// A factory for the clients that openraft uses, one for each peer. All clones share the same connections.
 #[derive(Clone)]
 pub(crate) struct Network {
     cluster: String,
@@ -50,7 +50,7 @@ pub(crate) struct Network {
 }
 
 impl Network {
-    /// Clients of this node. Nothing is connected yet.
+    /// Creates the HTTP clients of this node. Does not connect yet.
     pub fn new(
         options: &Options,
         disks: Arc<Disks>,
@@ -88,31 +88,31 @@ impl Network {
         }
     }
 
-    /// Asks the leader up to which index a read must wait here.
-    pub async fn read_index(&self, target: NodeId, peer: &Peer, limit: Duration) -> Result<u64, Unanswered> {
+    /// Asks the leader for the log index that this node must have applied before it serves a read.
+    pub async fn read_index(&self, target: NodeId, peer: &Peer, limit: Duration) -> Result<u64, PeerRequestError> {
         self.to(target, peer, &self.heartbeats).call(wire::READ_INDEX, &(), limit).await
     }
 
-    /// Returns when the peer's process has ended, or says that it is about to.
-    pub async fn stand_by(&self, target: NodeId, peer: &Peer) -> Parted {
-        self.to(target, peer, &self.heartbeats).stand_by().await
+    /// Waits until the peer's process ends or announces that it is shutting down.
+    pub async fn wait_for_peer_exit(&self, target: NodeId, peer: &Peer) -> PeerExit {
+        self.to(target, peer, &self.heartbeats).wait_for_peer_exit().await
     }
 
-    /// Begins or ends the maintenance of another node.
+    /// Starts or ends the maintenance of another node.
     pub async fn set_maintenance(
         &self,
         target: NodeId,
         peer: &Peer,
         on: bool,
         limit: Duration,
-    ) -> Result<(), Unanswered> {
+    ) -> Result<(), PeerRequestError> {
         self.to(target, peer, &self.heartbeats).call(wire::MAINTENANCE, &on, limit).await
     }
 }
 
 fn client(dialer: &Dialer) -> reqwest::Result<Client> {
     let client = dialer.http().connect_timeout(Duration::from_millis(500));
-    // Shorter than the other side keeps an idle connection.
+    // Must be shorter than the time for which the server keeps idle connections open.
     client.pool_idle_timeout(Duration::from_secs(60)).build()
 }
 
@@ -132,7 +132,7 @@ impl RaftNetworkFactory<Types> for Network {
     }
 }
 
-/// Talks to one peer.
+/// A client for requests to one peer.
 pub(crate) struct PeerClient {
     client: Client,
     cluster: String,
@@ -146,10 +146,10 @@ pub(crate) struct PeerClient {
     replica: Arc<Replica>,
 }
 
-/// Why there is no answer.
+/// Why a request did not get a usable response.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Unanswered {
-    #[error("no answer in {0:?}")]
+pub(crate) enum PeerRequestError {
+    #[error("no response within {0:?}")]
     Late(Duration),
     #[error("{0}")]
     Refused(Refused),
@@ -157,26 +157,26 @@ pub(crate) enum Unanswered {
     Failed(String),
 }
 
-/// How a request ended that waits for the end of its peer.
+/// How a `wait_for_peer_exit` request ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Parted {
-    /// The connection broke: nobody said anything.
+pub(crate) enum PeerExit {
+    /// The connection broke, and the peer had not announced that it was shutting down.
     Broken,
-    /// The peer is about to stop, or can't be asked.
-    Apart,
+    /// The peer is shutting down, or was unreachable.
+    Other,
 }
 
 impl PeerClient {
-    async fn stand_by(&self) -> Parted {
-        let Ok(mut response) = self.request(wire::ALIVE).send().await else { return Parted::Apart };
+    async fn wait_for_peer_exit(&self) -> PeerExit {
+        let Ok(mut response) = self.request(wire::ALIVE).send().await else { return PeerExit::Other };
         if !response.status().is_success() {
-            return Parted::Apart;
+            return PeerExit::Other;
         }
         loop {
             match response.chunk().await {
                 Ok(Some(_)) => {}
-                Ok(None) => return Parted::Apart,
-                Err(_) => return Parted::Broken,
+                Ok(None) => return PeerExit::Other,
+                Err(_) => return PeerExit::Broken,
             }
         }
     }
@@ -184,12 +184,12 @@ impl PeerClient {
     fn request(&self, path: &str) -> RequestBuilder {
         let request = self.client.post(format!("{}{path}", self.url));
         let request = request.header(wire::CLUSTER_HEADER, &self.cluster).header(wire::TO_HEADER, self.target);
-        let request = request.header(wire::FROM_HEADER, self.node).header(wire::DISK_HEADER, self.disks.own());
+        let request = request.header(wire::FROM_HEADER, self.node).header(wire::DISK_HEADER, self.disks.own_disk());
         let (edition, seen) = (self.disks.own_edition(), self.disks.edition_of(self.target));
         let request = request.header(wire::EDITION_HEADER, edition).header(wire::SEEN_HEADER, seen);
         let request = request.header(wire::LINEAGE_HEADER, self.disks.lineage());
-        let request = request.header(wire::RULES_HEADER, self.rules.own().0);
-        request.header(wire::SIDELINE_HEADER, self.sidelines.say_all())
+        let request = request.header(wire::RULES_HEADER, self.rules.own_rules().0);
+        request.header(wire::SIDELINE_HEADER, self.sidelines.full_header_value())
     }
 
     async fn call<B: Serialize, A: DeserializeOwned>(
@@ -197,8 +197,8 @@ impl PeerClient {
         path: &str,
         body: &B,
         limit: Duration,
-    ) -> Result<A, Unanswered> {
-        self.answer(self.request(path).timeout(limit).body(codec::encode(body)), limit).await
+    ) -> Result<A, PeerRequestError> {
+        self.send(self.request(path).timeout(limit).body(codec::encode(body)), limit).await
     }
 
     async fn rpc<B: Serialize, A: DeserializeOwned>(
@@ -209,52 +209,54 @@ impl PeerClient {
         limit: Duration,
     ) -> Result<A, RPCError<Types>> {
         let request = self.request(path).header(wire::CLOCK_HEADER, self.clock());
-        let answer = self.answer(request.timeout(limit).body(codec::encode(body)), limit).await;
-        answer.map_err(|why| match why {
-            Unanswered::Late(timeout) => self.late(action, timeout).into(),
-            Unanswered::Refused(_) | Unanswered::Failed(_) => Unreachable::new(&why).into(),
+        let response = self.send(request.timeout(limit).body(codec::encode(body)), limit).await;
+        response.map_err(|why| match why {
+            PeerRequestError::Late(timeout) => self.late(action, timeout).into(),
+            PeerRequestError::Refused(_) | PeerRequestError::Failed(_) => Unreachable::new(&why).into(),
         })
     }
 
-    /// What this node's clock shows, if it can tell.
+    /// Returns this node's replicated time, or an empty string if time was not measured without interruption.
     fn clock(&self) -> String {
         let anchor = self.replica.anchor();
         if anchor.measured { anchor.now().to_string() } else { String::new() }
     }
 
-    /// An answer counts only if it comes from the disk that this peer had before.
-    async fn answer<A: DeserializeOwned>(&self, request: RequestBuilder, limit: Duration) -> Result<A, Unanswered> {
+    /// Sends a request and decodes the response. Rejects the response if the peer's disk ID has changed.
+    async fn send<A: DeserializeOwned>(&self, request: RequestBuilder, limit: Duration) -> Result<A, PeerRequestError> {
         let response = request.send().await.map_err(|e| failed(e, limit))?;
         let status = response.status();
         let says = |name| response.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
         let (disk, edition) = (says(wire::DISK_HEADER).to_owned(), says(wire::EDITION_HEADER).parse().unwrap_or(0));
-        self.disks.is_seen_at(says(wire::SEEN_HEADER).parse().unwrap_or(0)).map_err(Unanswered::Refused)?;
+        self.disks
+            .check_seen_edition(says(wire::SEEN_HEADER).parse().unwrap_or(0))
+            .map_err(PeerRequestError::Refused)?;
         let rules = response.headers().get(wire::RULES_HEADER).and_then(|value| value.to_str().ok());
         let rules = rules.map(str::to_owned);
         let sideline = says(wire::SIDELINE_HEADER).to_owned();
         let body = response.bytes().await.map_err(|e| failed(e, limit))?;
         if !status.is_success() {
-            let refused = serde_json::from_slice(&body).map(Unanswered::Refused);
-            return Err(refused.unwrap_or_else(|_| Unanswered::Failed(format!("status {status}"))));
+            let refused = serde_json::from_slice(&body).map(PeerRequestError::Refused);
+            return Err(refused.unwrap_or_else(|_| PeerRequestError::Failed(format!("status {status}"))));
         }
-        self.disks.learn(self.target, &disk, edition).map_err(Unanswered::Refused)?;
-        self.rules.hear(self.target, rules.as_deref());
-        self.sidelines.learn(self.target, &sideline);
-        codec::decode(&body).map_err(|e| Unanswered::Failed(e.to_string()))
+        self.disks.check_response(self.target, &disk, edition).map_err(PeerRequestError::Refused)?;
+        self.rules.record_rules(self.target, rules.as_deref());
+        self.sidelines.record_status(self.target, &sideline);
+        codec::decode(&body).map_err(|e| PeerRequestError::Failed(e.to_string()))
     }
 
-    /// What the peer acknowledges, it must not deny later.
-    fn remember(
+    /// Records which entries a peer has acknowledged. Returns an error if the peer reports one of them as missing.
+    fn check_acknowledgement(
         &self,
         request: &AppendEntriesRequest<Types>,
-        answer: &AppendEntriesResponse<Types>,
+        response: &AppendEntriesResponse<Types>,
     ) -> Result<(), Refused> {
         let (term, previous) = (request.vote.leader_id.term, request.prev_log_id.map(|id| id.index));
-        let acknowledged = match answer {
+        let acknowledged = match response {
             AppendEntriesResponse::Success => request.entries.last().map(|entry| entry.log_id.index).or(previous),
             AppendEntriesResponse::PartialSuccess(upto) => upto.map(|id| id.index),
             AppendEntriesResponse::Conflict => {
-                return previous.map_or(Ok(()), |index| self.disks.deny(self.target, term, index));
+                return previous.map_or(Ok(()), |index| self.disks.check_missing_entry(self.target, term, index));
             }
             AppendEntriesResponse::HigherVote(_) => None,
         };
@@ -273,21 +275,21 @@ impl PeerClient {
         vote: Vote,
         snapshot: SnapshotFile,
         limit: Duration,
-    ) -> Result<SnapshotResponse<Types>, Unanswered> {
-        let failed = |e: &dyn std::fmt::Display| Unanswered::Failed(e.to_string());
+    ) -> Result<SnapshotResponse<Types>, PeerRequestError> {
+        let failed = |e: &dyn std::fmt::Display| PeerRequestError::Failed(e.to_string());
         let file = snapshot.into_file().map_err(|e| failed(&e))?;
         let vote = serde_json::to_string(&vote).map_err(|e| failed(&e))?;
         let content = ReaderStream::with_capacity(tokio::fs::File::from_std(file), 256 * 1024);
         let body = reqwest::Body::wrap_stream(content);
         let request = self.request(wire::SNAPSHOT).header(wire::VOTE_HEADER, vote);
-        self.answer(request.timeout(limit).body(body), limit).await
+        self.send(request.timeout(limit).body(body), limit).await
     }
 }
 
-fn failed(error: reqwest::Error, limit: Duration) -> Unanswered {
+fn failed(error: reqwest::Error, limit: Duration) -> PeerRequestError {
     match error.is_timeout() && !error.is_connect() {
-        true => Unanswered::Late(limit),
-        false => Unanswered::Failed(format!("{:?}", error.without_url())),
+        true => PeerRequestError::Late(limit),
+        false => PeerRequestError::Failed(format!("{:?}", error.without_url())),
     }
 }
 
@@ -299,14 +301,16 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        // A heartbeat must be answered within its interval; a disk may take longer for entries, but never an election.
+        // The response to a heartbeat must arrive before the next heartbeat. The response to a request with log entries
+        // may take longer, because the peer writes them to disk, but must arrive before an election timeout.
         let limit = match request.entries.is_empty() {
             true => option.soft_ttl(),
             false => option.soft_ttl().max(self.append_deadline),
         };
-        let answer = self.rpc(wire::APPEND, RPCTypes::AppendEntries, &request, limit).await?;
-        self.remember(&request, &answer).map_err(|refused| Unreachable::new(&Unanswered::Refused(refused)))?;
-        Ok(answer)
+        let response = self.rpc(wire::APPEND, RPCTypes::AppendEntries, &request, limit).await?;
+        self.check_acknowledgement(&request, &response)
+            .map_err(|refused| Unreachable::new(&PeerRequestError::Refused(refused)))?;
+        Ok(response)
     }
 
     async fn vote(
@@ -343,9 +347,9 @@ impl RaftNetworkV2<Types> for PeerClient {
         tokio::select! {
             closed = cancel => Err(closed.into()),
             sent = self.send_snapshot(vote, snapshot.snapshot, option.soft_ttl()) => sent.map_err(|why| match why {
-                Unanswered::Late(timeout) => self.late(RPCTypes::InstallSnapshot, timeout).into(),
-                Unanswered::Refused(Refused::BadSnapshot { .. }) => NetworkError::new(&why).into(),
-                Unanswered::Refused(_) | Unanswered::Failed(_) => Unreachable::new(&why).into(),
+                PeerRequestError::Late(timeout) => self.late(RPCTypes::InstallSnapshot, timeout).into(),
+                PeerRequestError::Refused(Refused::BadSnapshot { .. }) => NetworkError::new(&why).into(),
+                PeerRequestError::Refused(_) | PeerRequestError::Failed(_) => Unreachable::new(&why).into(),
             }),
         }
     }

@@ -1,7 +1,7 @@
-//! One replica: the only thing of `raft/` that the layers above see. Starts, reads, and stops; writes are in `propose`,
-//! leadership in `lead`.
+//! The interface through which the other layers use a replica. The methods in this file start, read and stop the
+//! replica. Writes are in `propose`, and leadership transfers in `lead`.
 //!
-//! Nothing of openraft or RocksDB shows in its signatures. It never decides what the kitchen does.
+//! The public signatures don't contain any types from openraft or RocksDB. This module makes no decisions for the kitchen.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -40,7 +40,7 @@ use super::types::{Observed, Peer, RaftMetrics, Types};
 
 pub(crate) type Raft = openraft::Raft<Types, StateMachine>;
 
-/// A running replica. Clones share it.
+/// A running replica. All clones refer to the same replica.
 #[derive(Clone)]
 pub struct RaftNode(Arc<Inner>);
 
@@ -53,24 +53,24 @@ pub(super) struct Inner {
     disks: Arc<Disks>,
     rules: Arc<PeerRules>,
     sidelines: Arc<Sidelines>,
-    /// Emptied by `shutdown`, so that the database is closed before the process ends.
+    /// Taken by `shutdown`, so that the database is closed before the process ends.
     store: Mutex<Option<Arc<Store>>>,
     writer: Mutex<Option<JoinHandle<()>>>,
     status: Arc<watch::Sender<Status>>,
-    /// Woken when a candidate was refused because this node has more of the log.
-    has_more: Notify,
+    /// Notified when this node rejects a candidate whose log is behind this node's log.
+    candidate_rejected: Notify,
     sleep: SleepGuard,
     group: Arc<Group>,
-    space: space::LastTold,
+    space: space::LastSpaceCheck,
     fatal: Fatal,
 }
 
-/// How long `shutdown` waits for the last user of the database (a snapshot being built).
+/// How long `shutdown` waits for tasks that are still using the database, for example to build a snapshot.
 const CLOSE_LIMIT: Duration = Duration::from_secs(20);
 
 impl RaftNode {
-    /// Opens the data directory, checks it against its identity, and joins the others. Answers no peer before `server` runs, and
-    /// founds no cluster before `bootstrap`.
+    /// Opens the data directory, checks it against its identity file, and starts Raft. The replica does not respond to
+    /// peers until `server` is running, and does not create a cluster until `bootstrap` is called.
     pub async fn start(options: Options) -> Result<Self, Error> {
         let config = Arc::new(options.config()?);
         let fatal = Fatal::default();
@@ -87,7 +87,7 @@ impl RaftNode {
         };
         let (network, for_raft) = (network()?, network()?);
         let raft = Raft::new(options.node_id, config, for_raft, log, state_machine).await.map_err(|e| failed(&e))?;
-        raft.runtime_config().elect(sidelines.own().is_none());
+        raft.runtime_config().elect(sidelines.own_status().is_none());
         let status = Arc::new(watch::Sender::new(Status::default()));
         tokio::spawn(status::follow(raft.metrics(), status.clone(), fatal.clone()));
         let (store, writer) = (Mutex::new(Some(store)), Mutex::new(Some(writer)));
@@ -104,10 +104,10 @@ impl RaftNode {
             store,
             writer,
             status,
-            has_more: Notify::new(),
+            candidate_rejected: Notify::new(),
             sleep,
             group: Arc::default(),
-            space: space::LastTold::default(),
+            space: space::LastSpaceCheck::default(),
             fatal,
         };
         let inner = Arc::new(inner);
@@ -122,114 +122,112 @@ impl RaftNode {
         Self(inner)
     }
 
-    /// The settings it was started with.
     pub fn options(&self) -> &Options {
         &self.0.options
     }
 
-    /// Its number.
     pub fn node_id(&self) -> NodeId {
         self.0.options.node_id
     }
 
-    /// True if this node was elected, as far as it knows. It may be cut off: who acts on it checks `quorum_age_ms` too.
+    /// Returns true if this node considers itself the leader. It may be cut off from the other replicas, so check
+    /// `quorum_age_ms` before relying on this.
     pub fn is_leading(&self) -> bool {
         self.0.raft.is_leader()
     }
 
-    /// Who leads, as far as this replica knows.
+    /// Returns the current leader, as far as this replica knows.
     pub fn leader(&self) -> Option<LeaderInfo> {
         self.with_metrics(status::leader)
     }
 
-    /// The standing now.
     pub fn status(&self) -> Status {
         self.with_metrics(Status::of)
     }
 
-    /// The standing, with a wake-up whenever something but the age of the last acknowledgement changes.
+    /// Returns a receiver for the status. Every change wakes it, except a change in the age of the last acknowledgement.
     pub fn watch_status(&self) -> watch::Receiver<Status> {
         self.0.status.subscribe()
     }
 
-    /// Milliseconds since a majority last acknowledged this leader; None if this node does not lead, or no majority has answered
-    /// yet, or the machine slept in between.
+    /// Returns how many milliseconds ago a majority last acknowledged this leader. Returns None if this node is not the
+    /// leader, if no majority has responded yet, or if the machine has been asleep since the last acknowledgement.
     ///
-    /// Counts from the moment the acknowledged request was **sent**, on the monotonic clock, read at this call: it may be too
-    /// large (by what openraft's core has not processed yet, usually under 1 ms) but never too small, so it serves as a quorum
-    /// lease. On a healthy cluster it stays below two heartbeat intervals.
+    /// The age is measured from the time at which the acknowledged request was **sent**, on the monotonic clock. It may
+    /// be slightly too large, usually by less than 1 ms, because openraft's core may not have processed the latest
+    /// responses yet. It is never too small, so it can serve as a quorum lease. In a healthy cluster, it stays below
+    /// two heartbeat intervals.
     pub fn quorum_age_ms(&self) -> Option<u64> {
         self.with_metrics(|now| status::quorum_age(now, &self.0.sleep)).map(|age| age.as_millis() as u64)
     }
 
-    /// The kitchen at the applied index, for reading. Apply waits while the guard lives: never hold it across an await.
+    /// Returns the kitchen's state at the applied index, for reading. No entry can be applied while the guard exists,
+    /// so never hold it across an await.
     pub fn kitchen(&self) -> RwLockReadGuard<'_, Kitchen> {
         self.0.replica.kitchen()
     }
 
-    /// Reads from the kitchen.
     pub fn with_kitchen<T>(&self, read: impl FnOnce(&Kitchen) -> T) -> T {
         read(&self.kitchen())
     }
 
-    /// The kitchen's replicated time now, in milliseconds, as this node reckons it.
+    /// Returns this node's estimate of the kitchen's replicated time, in milliseconds.
     pub fn now(&self) -> Millis {
         self.anchor().now()
     }
 
-    /// What `now` is reckoned from.
+    /// Returns the reference point from which `now` is computed.
     pub fn anchor(&self) -> Anchor {
         self.0.replica.anchor()
     }
 
-    /// False until this process has applied an entry that proves that time was measured without a break (a TakeCharge or another
-    /// entry of a tenure, made after this process started). A cold start of all replicas leaves it false.
+    /// Returns true if this process knows that time was measured without interruption (see `clock`). The leader's
+    /// heartbeats prove this, and so does an entry that the node in charge proposed after this process started. After a
+    /// cold start of all replicas, this is false until a node takes charge.
     pub fn gap_measured(&self) -> bool {
         self.anchor().measured
     }
 
-    /// The applied index, with a wake-up whenever it grows.
+    /// Returns a receiver for the applied index, which is woken whenever the index increases.
     pub fn applied_watch(&self) -> watch::Receiver<u64> {
         self.0.replica.applied()
     }
 
-    /// The applied index.
     pub fn applied_index(&self) -> u64 {
         *self.0.replica.applied().borrow()
     }
 
-    /// Every kitchen entry that is applied from now on. Who is more than some thousands behind gets `Lagged`, and goes on with
-    /// `events_after`.
+    /// Subscribes to every kitchen entry that is applied from now on. A subscriber that falls a few thousand entries
+    /// behind gets a `Lagged` error, and must continue with `events_after`.
     pub fn subscribe_events(&self) -> broadcast::Receiver<Arc<Observed>> {
         self.0.replica.observe()
     }
 
-    /// At most `limit` entries with events behind `index`, from the ring in the database.
+    /// Reads the next entries after `index` from the ring in the database, up to `limit`. Entries without events are omitted.
     pub fn events_after(&self, index: u64, limit: usize) -> Result<Vec<Observed>, EventsError> {
         events::after(&*self.store()?, index, limit)
     }
 
-    /// One row of the archive.
     pub fn archive_get(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
         self.store()?.get(ARCHIVE, key)
     }
 
-    /// At most `limit` rows of the archive behind `after`, in key order.
+    /// Returns at most `limit` rows of the archive after key `after`, in key order.
     pub fn archive_page(&self, after: Option<&[u8]>, limit: usize) -> io::Result<Vec<ArchiveRow>> {
         archive::page(&*self.store()?, after, limit)
     }
 
-    /// At most `limit` rows of the archive before `before`, the last key first.
+    /// Returns at most `limit` rows of the archive before key `before`, in reverse key order.
     pub fn archive_page_back(&self, before: Option<&[u8]>, limit: usize) -> io::Result<Vec<ArchiveRow>> {
         archive::page_back(&*self.store()?, before, limit)
     }
 
-    /// Asks for a snapshot; it is built beside everything else. `status().snapshot` tells when it is there.
+    /// Requests a snapshot, which is built in the background. `status().snapshot` shows when it is complete.
     pub async fn trigger_snapshot(&self) -> Result<(), super::ReadError> {
         self.0.raft.trigger().snapshot().await.map_err(|_| super::ReadError::Stopped)
     }
 
-    /// Becomes Some, with the reason, when this replica must stop: the process ends with `raft::EXIT_CODE`.
+    /// Returns a receiver whose value becomes Some(reason) when this replica must stop. The program then exits with `EXIT_CODE`.
     pub fn watch_fatal(&self) -> watch::Receiver<Option<Arc<str>>> {
         self.0.fatal.watch()
     }
@@ -271,8 +269,7 @@ impl RaftNode {
         &self.0.rules
     }
 
-    /// The newest rules that each replica goes by, as far as this one has heard from the program that runs there now, with a wake-up
-    /// whenever that changes.
+    /// Returns a receiver for the newest rules version that each replica supports, as last announced.
     pub fn watch_rules(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
         self.0.rules.watch()
     }
@@ -281,15 +278,15 @@ impl RaftNode {
         &self.0.sidelines
     }
 
-    pub(super) fn has_more(&self) -> &Notify {
-        &self.0.has_more
+    pub(super) fn candidate_rejected(&self) -> &Notify {
+        &self.0.candidate_rejected
     }
 
     pub(super) fn group(&self) -> &Arc<Group> {
         &self.0.group
     }
 
-    pub(super) fn space_told(&self) -> &space::LastTold {
+    pub(super) fn last_space_check(&self) -> &space::LastSpaceCheck {
         &self.0.space
     }
 
@@ -301,18 +298,18 @@ impl RaftNode {
         self.0.fatal.reason()
     }
 
-    /// Looks at openraft's metrics, and at nothing else meanwhile: a held borrow stalls openraft's core. A copy costs more than a look, and every
-    /// request of the API has one.
+    /// Runs `look` on openraft's current metrics. `look` must return quickly, because it blocks openraft's core. Every
+    /// API request reads the metrics, and borrowing them is cheaper than copying them.
     fn with_metrics<T>(&self, look: impl FnOnce(&RaftMetrics) -> T) -> T {
         look(&self.0.raft.metrics().borrow_watched())
     }
 
-    /// A copy, for more than a look.
+    /// Returns a copy of the metrics, for callers that need them for longer.
     pub(crate) fn metrics(&self) -> RaftMetrics {
         self.with_metrics(RaftMetrics::clone)
     }
 
-    /// The members of the cluster, as this node knows them; before it knows any, those of its options.
+    /// Returns the cluster's members as this node knows them, or the configured peers if it does not know any members yet.
     pub fn peers(&self) -> BTreeMap<NodeId, Peer> {
         let members = self.metrics().membership_config;
         let members: BTreeMap<_, _> = members.nodes().map(|(id, peer)| (*id, peer.clone())).collect();
@@ -325,7 +322,7 @@ impl RaftNode {
     }
 }
 
-/// The writer ends when openraft has let go of the log; the database closes when its last user is done.
+/// Closes the database once the sync thread has ended and nothing else uses it. Gives up after `CLOSE_LIMIT`.
 fn close(store: Arc<Store>, writer: JoinHandle<()>) {
     let given_up = std::time::Instant::now() + CLOSE_LIMIT;
     while !writer.is_finished() || Arc::strong_count(&store) > 1 {

@@ -1,5 +1,6 @@
-//! Who is told what each entry did to this replica, so that replicas can be compared afterwards. Off unless somebody observes, and then
-//! nothing is digested. It decides nothing, and is called after the rows are written.
+//! An optional hook that receives a digest of every applied entry, so that replicas can be compared afterwards. Without
+//! an observer, no digest is computed. Observers are called after the rows are written, and have no influence on the
+//! replica.
 
 use std::fmt::Debug;
 
@@ -7,33 +8,33 @@ use brigade_kitchen::{Applied, Kitchen, Row, invariants};
 
 use super::codec::encode;
 
-/// Digests of the whole state are made at every index that this divides: they cost a walk over all rows.
+/// Number of log indices between two digests of the whole state. Each digest of the whole state reads all rows.
 const STATE_EVERY: u64 = 64;
 
-/// Is told what this replica did. Must not wait.
+/// A receiver of this replica's changes. Its methods must not block.
 pub trait Observer: Debug + Send + Sync {
-    /// Entries of the kitchen were applied and written.
+    /// Called after kitchen entries have been applied and written.
     fn applied(&self, digests: &[Digest]);
 
-    /// The state was replaced by a snapshot's, with this CRC-32.
+    /// Called when a snapshot has replaced the state. `state` is the CRC-32 of the new state.
     fn installed(&self, index: u64, state: u32);
 }
 
-/// What one entry did.
+/// Digest of one applied entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Digest {
     /// The entry's log index.
     pub index: u64,
-    /// CRC-32 of the rows that it changed, in the state and in the archive, and of its events.
+    /// CRC-32 of the rows that the entry changed in the state and the archive, and of its events.
     pub change: u32,
-    /// CRC-32 of the whole state after it; now and then.
+    /// CRC-32 of the whole state after the entry. Set only if the index is a multiple of `STATE_EVERY`.
     pub state: Option<u32>,
-    /// What must hold after every entry and does not.
+    /// The invariant that is violated after the entry has been applied, if any.
     pub broken: Option<String>,
 }
 
 impl Digest {
-    /// The digest of an entry that was just applied to this kitchen.
+    /// Computes the digest of an entry that was just applied to this kitchen.
     pub(crate) fn of(index: u64, applied: &Applied, kitchen: &Kitchen) -> Self {
         let mut hasher = crc32fast::Hasher::new();
         let first = kitchen.first_row();
@@ -48,7 +49,7 @@ impl Digest {
     }
 }
 
-/// CRC-32 of all rows of a kitchen.
+/// Returns the CRC-32 of all rows of a kitchen.
 pub(crate) fn state(kitchen: &Kitchen) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
     for (key, value) in kitchen.rows() {

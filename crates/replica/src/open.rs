@@ -1,4 +1,4 @@
-//! Opens a data directory: identity first, then the database, then both are compared. Nothing is served before all of it is done.
+//! Opens a data directory: reads the identity file, opens the database, and compares the two. Only then does the replica serve requests.
 
 use std::fs;
 use std::io;
@@ -10,13 +10,13 @@ use brigade_kitchen::{Rules, rows};
 use brigade_net::files::sync_directory;
 
 use super::codec;
-use super::disks::{Disks, Own};
+use super::disks::{DiskIdentity, Disks};
 use super::error::Error;
 use super::fatal::Fatal;
-use super::identity::{Found, Identity, IdentityFile, VoteSeen};
+use super::identity::{DatabaseContent, Identity, IdentityFile, VoteSeen};
 use super::install;
 use super::log_store::{LogStore, last_log_id};
-use super::manifest::Torn;
+use super::manifest::TornManifest;
 use super::options::Options;
 use super::replica::Replica;
 use super::shelf::Shelf;
@@ -25,7 +25,7 @@ use super::store::{STATE, Store, is_damage, key};
 use super::types::{LogId, Vote};
 use super::writer::Writer;
 
-/// All that openraft and `RaftNode` need of the disk.
+/// Everything that openraft and `RaftNode` need from the disk.
 pub(crate) struct Opened {
     pub store: Arc<Store>,
     pub replica: Arc<Replica>,
@@ -36,9 +36,9 @@ pub(crate) struct Opened {
     pub disks: Arc<Disks>,
 }
 
-/// Opens the directory of these options, or makes a new one.
+/// Opens the configured data directory, or creates it.
 pub(crate) fn open(options: &Options, fatal: &Fatal) -> Result<Opened, Error> {
-    open_directory(options, fatal).map_err(|error| error.or_lack(&options.data_dir))
+    open_directory(options, fatal).map_err(|error| error.or_missing_resource(&options.data_dir))
 }
 
 fn open_directory(options: &Options, fatal: &Fatal) -> Result<Opened, Error> {
@@ -52,7 +52,7 @@ fn open_directory(options: &Options, fatal: &Fatal) -> Result<Opened, Error> {
     }
     let damaged = |source| Error::Database { path: db.clone(), source };
     let store = open_database(&db, identity.identity(), fatal).map_err(damaged)?;
-    let found = found(&store).map_err(damaged)?;
+    let found = read_database_content(&store).map_err(damaged)?;
     identity.identity().verify(&found)?;
     let (rules, known) = (rules(&store).map_err(damaged)?, options.rules_max);
     if rules > known {
@@ -61,55 +61,62 @@ fn open_directory(options: &Options, fatal: &Fatal) -> Result<Opened, Error> {
     load(options, Arc::new(store), identity, found.last_log).map_err(damaged)
 }
 
-/// The rules that the kitchen in this database goes by.
+/// Returns the rules version of the kitchen in this database.
 fn rules(store: &Store) -> io::Result<Rules> {
     let meta = store.get(STATE, &rows::meta_key())?;
     rows::rules_in(meta.as_deref()).map_err(codec::invalid)
 }
 
-/// Opens the database; without the end of its write-ahead log, if that is damaged and nobody was answered for it.
+/// Opens the database. If the write-ahead log is damaged near its end, drops the damaged part, provided that it contains no acknowledged data.
 ///
-/// A power cut can leave the bytes that were written and not synced as a last record of full length with wrong content, on all
-/// replicas at once. What the identity remembers decides: every vote that was answered, and the entries up to the floor, must lie
-/// before the damage. Entries between floor and damage were synced in the last second, and then they are whole: a disk that damages
-/// those is the one that lied about a sync (docs/decisions/storage.md).
+/// After a power failure, the last record may have its full length but wrong content, because it was written but not
+/// synced. This can happen on all replicas at the same time. The identity file shows whether the damaged part can be
+/// dropped: every acknowledged vote, and all entries up to the floor, must precede the damage. Synced entries above the
+/// floor can be damaged only if the disk falsely reported them as synced (docs/develop/decisions.md).
 fn open_database(db: &Path, identity: &Identity, fatal: &Fatal) -> io::Result<Store> {
     let damage = match Store::open(db, false, fatal.clone()) {
         Err(error) if is_damage(&error) => error,
         other => return other,
     };
-    if let Ok(Some(torn)) = Torn::find(db) {
+    if let Ok(Some(torn)) = TornManifest::find(db) {
         cut_manifest(&torn, identity, damage)?;
         return open_database(db, identity, fatal);
     }
-    let Ok(whole) = Store::peek_before_damage(db).and_then(|store| found(&store)) else { return Err(damage) };
-    if let Err(lost) = identity.verify(&whole) {
-        tracing::error!(%damage, "Something that was answered for is behind the damage: {lost}");
-        return Err(damage);
-    }
-    let last = whole.last_log.unwrap_or(0);
-    tracing::warn!(last, %damage, "The end of the write-ahead log is damaged, as a power cut leaves it: what was written behind entry {last} and never answered for is dropped");
-    Store::open_before_damage(db, fatal.clone())
-}
-
-/// Cuts the torn record off the MANIFEST, if all that was answered for is there without it; otherwise the damage stays, and is refused.
-///
-/// It was not synced: RocksDB syncs each record before it acts on it, so that what this one would have released is still on disk.
-fn cut_manifest(torn: &Torn, identity: &Identity, damage: io::Error) -> io::Result<()> {
-    let Ok(whole) = torn.look(|db| Store::peek_before_damage(db).and_then(|store| found(&store))) else {
+    let Ok(whole) = Store::peek_before_damage(db).and_then(|store| read_database_content(&store)) else {
         return Err(damage);
     };
     if let Err(lost) = identity.verify(&whole) {
-        tracing::error!(%damage, "Something that was answered for is missing without the torn end of the MANIFEST: {lost}");
+        tracing::error!(%damage, "Can't repair the database, because acknowledged data would be lost: {lost}");
+        return Err(damage);
+    }
+    let last = whole.last_log.unwrap_or(0);
+    tracing::warn!(last, %damage, "The end of the write-ahead log is damaged, probably by a power failure. Dropping the data after entry {last}, which was never acknowledged");
+    Store::open_before_damage(db, fatal.clone())
+}
+
+/// Removes the torn record from the MANIFEST, provided that the database contains all acknowledged data without it.
+/// Otherwise, returns `damage` as the error.
+///
+/// The torn record was never synced. RocksDB deletes obsolete files only after it has synced the record that lists the
+/// new ones, so the old files are still on disk.
+fn cut_manifest(torn: &TornManifest, identity: &Identity, damage: io::Error) -> io::Result<()> {
+    let Ok(whole) = torn.inspect_without_torn_record(|db| {
+        Store::peek_before_damage(db).and_then(|store| read_database_content(&store))
+    }) else {
+        return Err(damage);
+    };
+    if let Err(lost) = identity.verify(&whole) {
+        tracing::error!(%damage, "Can't remove the torn record from the MANIFEST, because acknowledged data would be lost: {lost}");
         return Err(damage);
     }
     let kept = torn.cut()?;
-    tracing::warn!(bytes = torn.behind, kept = %kept.display(), %damage, "The MANIFEST ends in zeros, as a power cut leaves it: its last record, which nobody counted on, is cut off");
+    tracing::warn!(bytes = torn.behind, kept = %kept.display(), %damage, "The MANIFEST ends in zeros, probably because of a power failure. Its last record, which was never synced, has been removed");
     Ok(())
 }
 
-/// The first use of a directory. The identity says `fresh` until the database is there and durable, so a crash in between is
-/// repaired by starting over: nothing has been promised yet.
+/// Creates the database when a directory is first used. `fresh` remains set in the identity file until the database is
+/// on disk. If the process crashes before that, the next start creates the database again. This is safe, because
+/// nothing has been acknowledged yet.
 fn create(dir: &Path, db: &Path, identity: &mut IdentityFile, fatal: &Fatal) -> io::Result<()> {
     if db.exists() {
         fs::remove_dir_all(db)?;
@@ -122,11 +129,11 @@ fn create(dir: &Path, db: &Path, identity: &mut IdentityFile, fatal: &Fatal) -> 
     identity.update(|identity| identity.fresh = false)
 }
 
-pub(super) fn found(store: &Store) -> io::Result<Found> {
+pub(super) fn read_database_content(store: &Store) -> io::Result<DatabaseContent> {
     let vote: Option<Vote> = store.meta(key::VOTE)?;
     let (_, last) = last_log_id(store)?;
     let disk = store.meta(key::DISK)?;
-    Ok(Found { disk, vote: vote.as_ref().map(VoteSeen::of), last_log: last.map(|id| id.index) })
+    Ok(DatabaseContent { disk, vote: vote.as_ref().map(VoteSeen::of), last_log: last.map(|id| id.index) })
 }
 
 fn load(options: &Options, store: Arc<Store>, identity: IdentityFile, last_log: Option<u64>) -> io::Result<Opened> {
@@ -139,7 +146,8 @@ fn load(options: &Options, store: Arc<Store>, identity: IdentityFile, last_log: 
     let replica = Arc::new(Replica::new(kitchen, applied.map_or(0, |id| id.index), last_log));
     let shelf = Arc::new(shelf);
     let state_machine = StateMachine::new(store.clone(), replica.clone(), shelf.clone(), options)?;
-    let own = Own { node: options.node_id, disk: identity.identity().disk.clone(), edition: identity.edition() };
+    let own =
+        DiskIdentity { node: options.node_id, disk: identity.identity().disk.clone(), edition: identity.edition() };
     let disks = Arc::new(Disks::load(&store, own)?);
     let (handle, writer) = Writer::start(store.clone(), identity);
     let log = LogStore::new(store.clone(), handle)?;

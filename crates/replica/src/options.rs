@@ -1,4 +1,4 @@
-//! What a replica is told when it starts. Nothing here reads a file or the environment.
+//! Configuration of a replica. This module does not read files or the environment.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -12,45 +12,47 @@ use super::error::Error;
 use super::observer::Observer;
 use super::types::Peer;
 
-/// The settings of one replica.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Name of the cluster: every request between replicas carries it, and a foreign one is refused.
+    /// Name of the cluster. Every request between replicas contains it, and requests from other clusters are refused.
     pub cluster: String,
-    /// This replica's number. Never given to another disk.
+    /// ID of this replica. Must never be reused with another disk.
     pub node_id: NodeId,
-    /// Where identity, database and snapshots are kept.
+    /// Directory for the identity file, the database and the snapshots.
     pub data_dir: PathBuf,
-    /// All founding replicas, this one included. Read when the cluster is founded, and to greet peers.
+    /// The initial members of the cluster, including this replica. Used to create the cluster, and to reach the peers
+    /// until the current members are known.
     pub peers: BTreeMap<NodeId, Peer>,
-    /// True for a witness: it votes and keeps the log, and is never in charge.
+    /// True if this node is a witness, which votes and stores the log but never takes charge.
     pub witness: bool,
-    /// Milliseconds between two heartbeats of the leader.
+    /// Interval between heartbeats from the leader, in milliseconds.
     pub heartbeat_ms: u64,
-    /// The shortest time without a leader before an election, in milliseconds.
+    /// Minimum time without a leader before an election, in milliseconds.
     pub election_min_ms: u64,
-    /// The longest; also the leader's quorum lease.
+    /// Maximum time without a leader before an election, in milliseconds. After a message from the leader, followers
+    /// don't vote for another node for this long.
     pub election_max_ms: u64,
-    /// Log entries between two snapshots.
+    /// Number of log entries between two snapshots.
     pub snapshot_every: u64,
-    /// Log entries kept behind a snapshot, so that a replica that was away for a while needs none.
+    /// Number of log entries kept after a snapshot, so that a replica that was briefly offline can catch up without a snapshot.
     pub log_keep: u64,
-    /// How long `propose` waits before the outcome is called unknown.
+    /// How long `propose` waits before it reports the outcome as unknown.
     pub propose_limit: Duration,
-    /// The largest snapshot that is taken from a peer, in bytes.
+    /// Maximum size of a snapshot received from a peer, in bytes.
     pub snapshot_bytes_max: u64,
-    /// With less room than this on the disk, in bytes, it counts as low.
+    /// Free disk space, in bytes, below which the disk is considered nearly full.
     pub free_min_bytes: u64,
-    /// How other replicas are reached.
+    /// How to connect to other replicas, with or without TLS.
     pub dialer: Dialer,
-    /// The newest rules that this replica goes by: all that its program knows, or less while an upgrade is held back.
+    /// The newest rules version that this replica may use. Usually the newest version that the program supports. An
+    /// operator can set an older one, so that a downgrade remains possible.
     pub rules_max: Rules,
-    /// Who is told what each entry did; None: nobody, at no cost.
+    /// Receives a digest of every applied entry. If None, no digests are computed.
     pub observer: Option<Arc<dyn Observer>>,
 }
 
 impl Options {
-    /// The usual settings for `node_id` of `cluster`.
+    /// Returns the default settings for a node.
     pub fn new(
         cluster: impl Into<String>,
         node_id: NodeId,
@@ -77,10 +79,10 @@ impl Options {
         }
     }
 
-    /// The largest command, as a log record in bytes: keeps a full append request below the servers' body limit.
+    /// Maximum size of a command in the log, in bytes. With this limit, even the largest append request fits into the server's maximum body size.
     pub const COMMAND_BYTES_MAX: usize = 64 * 1024;
 
-    /// openraft's settings.
+    /// Returns openraft's configuration, or an error if these options are invalid.
     pub(crate) fn config(&self) -> Result<openraft::Config, Error> {
         if !self.peers.contains_key(&self.node_id) {
             return Err(Error::Options(format!("node {} is not among the peers", self.node_id)));
@@ -95,13 +97,13 @@ impl Options {
             replication_lag_threshold: self.snapshot_every + self.log_keep,
             snapshot_policy: openraft::SnapshotPolicy::LogsSinceLast(self.snapshot_every),
             max_in_snapshot_log_to_keep: self.log_keep,
-            // A purge is a DeleteRange, and each leaves a tombstone: few and large.
+            // Each purge is a DeleteRange and leaves a tombstone, so purges are infrequent, and each one removes many entries.
             purge_batch_size: (self.snapshot_every / 2).max(1),
             enable_pre_vote: Some(true),
-            // A restarted leader asks for votes like everybody else.
+            // A restarted leader must be elected like any other node.
             enable_leader_restore: Some(false),
             allow_log_reversion: Some(false),
-            // Lets the connected majority elect when a leader hears too few to commit (openraft #2080).
+            // Lets the connected majority elect a new leader when the old leader hears from too few nodes to commit (openraft #2080).
             quorum_loss_probe_interval: Some(2 * self.election_max_ms + self.election_min_ms),
             broadcast_submitted_on_append: Some(true),
             backoff: "20ms 40ms 80ms ...400ms".to_owned(),
@@ -110,7 +112,7 @@ impl Options {
         config.validate().map_err(|e| Error::Options(e.to_string()))
     }
 
-    /// How long a peer may take to answer an append that carries entries: below the election timeout.
+    /// Returns how long a peer may take to respond to an append request that contains entries. This is less than the election timeout.
     pub(crate) fn append_deadline(&self) -> Duration {
         Duration::from_millis(self.election_min_ms * 3 / 4)
     }

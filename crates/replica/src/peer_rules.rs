@@ -1,6 +1,7 @@
-//! Which rules each replica's program knows, as far as this one has heard: every request and every answer between them says so.
+//! The newest rules version that each replica supports. Replicas announce it in every request and response.
 //!
-//! In memory: what a program knows is asked of the program that runs now. It decides nothing; `leader::rules` does.
+//! These versions are kept only in memory, because they depend on the releases that the replicas are currently running.
+//! `leader::rules` decides when the kitchen switches to a newer rules version.
 
 use std::collections::BTreeMap;
 
@@ -8,30 +9,30 @@ use tokio::sync::watch;
 
 use brigade_kitchen::{NodeId, Rules};
 
-/// What this replica has heard.
+/// The newest rules versions that this replica and its peers support.
 pub(crate) struct PeerRules {
     own: Rules,
     heard: watch::Sender<BTreeMap<NodeId, Rules>>,
 }
 
 impl PeerRules {
-    /// Of a node whose program goes as far as these rules.
+    /// Creates the table for a node that supports rules versions up to `own`.
     pub fn new(node: NodeId, own: Rules) -> Self {
         Self { own, heard: watch::Sender::new(BTreeMap::from([(node, own)])) }
     }
 
-    /// The newest that this program goes by.
-    pub fn own(&self) -> Rules {
+    /// Returns the newest rules version that this replica supports.
+    pub fn own_rules(&self) -> Rules {
         self.own
     }
 
-    /// A node says how far it goes. One that does not is of the first release.
-    pub fn hear(&self, node: NodeId, says: Option<&str>) {
+    /// Records the newest rules version that a node supports. A node that announces none is running the first release.
+    pub fn record_rules(&self, node: NodeId, says: Option<&str>) {
         let rules = says.and_then(|text| text.parse().ok()).map_or(Rules::FIRST, Rules);
         self.heard.send_if_modified(|heard| heard.insert(node, rules) != Some(rules));
     }
 
-    /// What was heard of whom, and a wake-up whenever that changes.
+    /// Returns a receiver for the newest rules version that each node supports. Every change wakes it.
     pub fn watch(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
         self.heard.subscribe()
     }

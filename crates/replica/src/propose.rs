@@ -1,6 +1,6 @@
-//! Writes: stamps a command, puts it into the log, and waits until it is applied here. And linearizable reads.
+//! Writes and linearizable reads. A write adds the current time to a command, appends it to the log, and waits until it is applied on this node.
 //!
-//! Nothing here repeats a command whose outcome is unknown, but `take_charge`, where a second one does no harm.
+//! A command with an unknown outcome is never retried, except `TakeCharge`, which is harmless when applied twice.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use openraft::ReadPolicy;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use brigade_kitchen::{Asked, Command, Entry, Epoch, Event, Kitchen, Reply};
+use brigade_kitchen::{AuditContext, Command, Entry, Epoch, Event, Kitchen, Reply};
 use brigade_net::clock::wall_ms;
 
 use super::codec;
@@ -19,53 +19,54 @@ use super::options::Options;
 use super::status::LeaderInfo;
 use super::types::{Observed, Types};
 
-/// A command that was committed, and applied here.
+/// A command that was committed and applied on this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposed {
-    /// What the kitchen says to it.
     pub reply: Reply,
-    /// Its log index.
+    /// Log index of the entry.
     pub index: u64,
     /// The entry's time and events.
     pub observed: Arc<Observed>,
 }
 
 impl Proposed {
-    /// The facts that apply returned.
     pub fn events(&self) -> &[Event] {
         &self.observed.events
     }
 }
 
-/// Pause before a leader that is not ready yet is asked again. One that was just elected is ready after a round trip and two syncs, and all
-/// devices wait for it; after `SOON` tries the pauses double.
+/// Initial pause between attempts to propose an entry while this leader is not ready yet, in milliseconds. It is short,
+/// because a newly elected leader is ready after one round trip and two syncs, and all devices are waiting for it.
+/// After `FAST_RETRIES` retries, the pause doubles each time.
 const RETRY_MS: u64 = 1;
-const SOON: u32 = 10;
+const FAST_RETRIES: u32 = 10;
 
 impl RaftNode {
-    /// Puts a command into the log, stamped with the replicated time and the wall clock, and waits until it is applied here or
-    /// `propose_limit` ends. `epoch` is the tenure that speaks; None for clients.
+    /// Appends a command to the log, and waits until it is applied on this node or `propose_limit` has passed. The
+    /// entry contains the replicated time and the wall-clock time. `epoch` is the current epoch if the node in charge
+    /// proposes the command itself, and None for requests from clients.
     ///
-    /// A leader that was just elected, or whose peers are slow to answer, refuses new entries for a moment: this waits for that.
-    /// After `Unknown` the command may still be applied: its key makes a second try harmless.
+    /// A leader refuses new entries for a moment after its election, and while its peers are slow to respond. This
+    /// method then waits and retries. If it returns `Unknown`, the command may still be applied. The command's
+    /// idempotency key makes a retry harmless.
     pub async fn propose(&self, command: Command, epoch: Option<Epoch>) -> Result<Proposed, ProposeError> {
         self.propose_entry(command, epoch, None).await
     }
 
-    /// The same for what somebody asked for: it is put on record.
+    /// Like `propose`, but records in the audit log who requested the command.
     pub async fn propose_for(
         &self,
-        asked: Asked,
+        asked: AuditContext,
         command: Command,
         epoch: Option<Epoch>,
     ) -> Result<Proposed, ProposeError> {
         self.propose_entry(command, epoch, Some(asked)).await
     }
 
-    /// Puts this node in charge: proposes TakeCharge, and returns the epoch once it is applied here. Tries again while this node
-    /// leads, up to `propose_limit` a try and three tries.
+    /// Puts this node in charge: proposes `TakeCharge`, waits until it is applied on this node, and returns the epoch
+    /// and the log index. Tries up to three times while this node leads, and waits up to `propose_limit` each time.
     pub async fn take_charge(&self, incarnation: u32) -> Result<(Epoch, u64), ProposeError> {
-        // Whoever calls this looks first; a node on the sideline is not in charge by mistake either.
+        // Callers check this too. This check ensures that a sidelined node never takes charge by mistake.
         if self.sideline().is_some() {
             return Err(ProposeError::NotLeader { leader: None });
         }
@@ -95,7 +96,7 @@ impl RaftNode {
         &self,
         command: Command,
         epoch: Option<Epoch>,
-        asked: Option<Asked>,
+        asked: Option<AuditContext>,
     ) -> Result<Proposed, ProposeError> {
         let limit = Instant::now() + self.options().propose_limit;
         let (needs, rules) = (command.since(), self.with_kitchen(Kitchen::rules));
@@ -117,13 +118,13 @@ impl RaftNode {
                 Ok(Err(error)) => error,
             };
             let refused = self.refused(error)?;
-            // Not appended, and this node leads or is about to: it becomes writable when a majority has answered.
+            // The entry was not appended. This node accepts entries once a majority has responded.
             if refused != ProposeError::NoQuorum || Instant::now() + pause > limit {
                 return Err(refused);
             }
             sleep(pause).await;
             tries += 1;
-            if tries > SOON {
+            if tries > FAST_RETRIES {
                 pause *= 2;
             }
         }
@@ -134,7 +135,7 @@ impl RaftNode {
         (entry.at, entry.wall) = (self.now(), wall_ms());
     }
 
-    /// Ok: the entry was not appended, for this reason. Err: it may have been, or trying again makes no sense.
+    /// Returns Ok with the reason if the entry was not appended. Returns Err if it may have been appended, or if a retry is pointless.
     fn refused(&self, error: RaftError<Types, ClientWriteError<Types>>) -> Result<ProposeError, ProposeError> {
         match error {
             RaftError::Fatal(_) => Err(ProposeError::Stopped),
@@ -151,8 +152,9 @@ impl RaftNode {
         known.or_else(|| self.leader()).filter(|leader| leader.node != self.node_id())
     }
 
-    /// Returns once everything that was committed anywhere before this call has been applied here; the index it waited for.
-    /// Asks a majority (on a follower: through the leader); no lease is trusted.
+    /// Waits until this node has applied everything that was committed before this call. Returns the index for which it
+    /// waited. A majority must confirm that the leader has not been replaced, because a lease is not sufficient proof.
+    /// A follower asks the leader for the index.
     pub async fn read_barrier(&self) -> Result<u64, ReadError> {
         let limit = Instant::now() + self.options().propose_limit;
         let index = match self.read_index().await {
@@ -167,7 +169,7 @@ impl RaftNode {
         }
     }
 
-    /// The index that a linearizable read must wait for, if this node leads and a majority confirms it now.
+    /// Returns the index that a linearizable read must wait for. Fails unless a majority confirms that this node is the leader.
     pub(crate) async fn read_index(&self) -> Result<u64, ReadError> {
         let limit = Instant::now() + self.options().propose_limit;
         match timeout_at(limit, self.raft().get_read_log_id(ReadPolicy::ReadIndex)).await {
@@ -185,15 +187,15 @@ impl RaftNode {
     async fn ask_read_index(&self, leader: &LeaderInfo) -> Result<u64, ReadError> {
         let not_leader = || ReadError::NotLeader { leader: Some(leader.clone()) };
         let peer = self.peers().remove(&leader.node).ok_or_else(not_leader)?;
-        let answer = self.network().read_index(leader.node, &peer, self.options().propose_limit).await;
-        answer.map_err(|why| {
+        let response = self.network().read_index(leader.node, &peer, self.options().propose_limit).await;
+        response.map_err(|why| {
             tracing::debug!(leader = leader.node, %why, "No read index from node {}: {why}", leader.node);
             ReadError::NoQuorum
         })
     }
 }
 
-fn proposed(index: u64, answer: super::types::Answer) -> Result<Proposed, ProposeError> {
-    let reply = answer.reply.expect("apply replies to every kitchen entry");
-    Ok(Proposed { reply, index, observed: answer.observed })
+fn proposed(index: u64, applied: super::types::ApplyResult) -> Result<Proposed, ProposeError> {
+    let reply = applied.reply.expect("every kitchen entry has a reply");
+    Ok(Proposed { reply, index, observed: applied.observed })
 }

@@ -1,6 +1,8 @@
-//! What a replica shows to the rest of the program while openraft drives it: the kitchen, the applied index, events, the clock.
+//! The state that openraft changes and the rest of the program reads: the kitchen, the applied index, events and the clock.
 //!
-//! Only `state_machine` and `install` change it. Nothing here waits: slow observers lose their place, they never hold up apply.
+//! Only `state_machine` changes this state, except for the clock, which `server` also sets from the leader's messages.
+//! A slow observer never delays the state machine. It misses events instead, and must read them from the ring later
+//! (`events`).
 
 use std::sync::{Arc, RwLock, RwLockReadGuard};
 
@@ -13,21 +15,21 @@ use brigade_net::clock::boottime_ms;
 use super::clock::{Anchor, ReplicatedClock, Stamp};
 use super::types::Observed;
 
-/// Events that a live observer may be behind before it has to read the ring (`events_after`): some seconds of a busy kitchen.
+/// How many entries an observer may fall behind before it must read them from the ring (`events_after`). A busy kitchen
+/// produces that many in a few seconds.
 const OBSERVERS_BEHIND_MAX: usize = 4096;
 
-/// Shared between the state machine (writes) and `RaftNode` (reads).
+/// State that the state machine writes and `RaftNode` reads.
 pub(crate) struct Replica {
     kitchen: RwLock<Kitchen>,
     applied: watch::Sender<u64>,
     observers: broadcast::Sender<Arc<Observed>>,
     clock: Mutex<ReplicatedClock>,
-    /// The last entry that the log held when this process started.
+    /// Index of the last entry in the log when this process started.
     last_log_at_start: Option<u64>,
 }
 
 impl Replica {
-    /// The replica as it was loaded.
     pub fn new(kitchen: Kitchen, applied: u64, last_log_at_start: Option<u64>) -> Self {
         Self {
             clock: Mutex::new(ReplicatedClock::at_start(kitchen.now(), boottime_ms())),
@@ -38,64 +40,65 @@ impl Replica {
         }
     }
 
-    /// The kitchen, for reading. Apply waits while this is held: never across an await.
+    /// Returns the kitchen for reading. No entry can be applied while the guard exists, so never hold it across an await.
     pub fn kitchen(&self) -> RwLockReadGuard<'_, Kitchen> {
-        self.kitchen.read().expect("a panic in apply is fatal, and ends the process")
+        self.kitchen.read().expect("a panic during apply is fatal and ends the process")
     }
 
-    /// Runs with the kitchen for writing.
+    /// Runs `change` with exclusive access to the kitchen.
     pub fn change<T>(&self, change: impl FnOnce(&mut Kitchen) -> T) -> T {
-        change(&mut self.kitchen.write().expect("a panic in apply is fatal, and ends the process"))
+        change(&mut self.kitchen.write().expect("a panic during apply is fatal and ends the process"))
     }
 
-    /// Written and in memory up to `index`: wakes who waits, then tells the observers.
+    /// Announces that the entries up to `index` have been applied and written. Wakes the tasks waiting for the index
+    /// first, then notifies the observers.
     pub fn publish(&self, index: u64, observed: impl IntoIterator<Item = Arc<Observed>>) {
         self.applied.send_replace(index);
-        for one in observed {
-            // An error means that nobody observes.
-            let _ = self.observers.send(one);
+        for entry in observed {
+            // Sending fails only if there are no observers.
+            let _ = self.observers.send(entry);
         }
     }
 
-    /// What was applied says something of the time: `measured` and `stamp` as in `ReplicatedClock`.
-    pub fn move_clock(&self, measured: bool, stamp: Stamp) {
+    /// Updates the clock after entries have been applied. For `measured` and `stamp`, see `ReplicatedClock::after_apply`.
+    pub fn update_clock(&self, measured: bool, stamp: Stamp) {
         let at = self.kitchen().now();
         self.clock.lock().after_apply(at, measured, stamp, boottime_ms());
     }
 
-    /// A leader that sends its time speaks.
+    /// Records that the leader sends its time with its messages.
     pub fn leader_sends_its_time(&self) {
         self.clock.lock().leader_sends_its_time();
     }
 
-    /// The leader's time, as it came with a message that this replica took.
-    pub fn hear_leader(&self, at: Millis) {
-        self.clock.lock().hear_leader(at, boottime_ms());
+    /// Sets the clock to the leader's time, taken from a message that this replica accepted.
+    pub fn follow_leader_time(&self, at: Millis) {
+        self.clock.lock().follow_leader_time(at, boottime_ms());
     }
 
-    /// True once a leader has sent its time. Leaders of earlier releases do not.
+    /// Returns true once a leader has sent its time. Leaders running earlier releases never do.
     pub fn leaders_send_time(&self) -> bool {
-        !self.clock.lock().counts_on_entries()
+        !self.clock.lock().relies_on_entries()
     }
 
-    /// True if an entry of a tenure shows that time was measured without a break until it was made. Another node's entry may be from before an
-    /// outage: it counts only while no leader sends its time.
+    /// Returns true if an entry from the node in charge proves that time was measured without interruption until it was
+    /// proposed. An entry that this node proposed always proves this. An entry from another node may date from before
+    /// an outage, so it counts only if it arrived after this process started, and only until a leader sends its time.
     pub fn proves_time(&self, index: u64, is_own: bool) -> bool {
         let clock = self.clock.lock();
-        is_own || (clock.counts_on_entries() && Some(index) > self.last_log_at_start)
+        is_own || (clock.relies_on_entries() && Some(index) > self.last_log_at_start)
     }
 
-    /// The replicated clock.
     pub fn anchor(&self) -> Anchor {
         self.clock.lock().anchor()
     }
 
-    /// The applied index, and a wake-up whenever it grows.
+    /// Returns a receiver for the applied index, which is woken whenever the index increases.
     pub fn applied(&self) -> watch::Receiver<u64> {
         self.applied.subscribe()
     }
 
-    /// Every applied entry from now on.
+    /// Subscribes to every entry that is applied from now on.
     pub fn observe(&self) -> broadcast::Receiver<Arc<Observed>> {
         self.observers.subscribe()
     }

@@ -1,14 +1,15 @@
-//! Looks through the snapshot that a start found on the shelf, beside everything else: it holds the whole archive, and a replica need not
-//! wait for that before it serves. Its rows are in the database; a damaged one is replaced by another.
+//! Checks the current snapshot in the background after startup. The replica already serves requests during the check,
+//! because the snapshot contains the whole archive and the check takes a long time. If the snapshot is damaged, a new
+//! one is built from the rows in the database.
 //!
-//! Until then the damaged one stays: a replica that gets it refuses it, and openraft would stop without one. Nothing here repairs.
+//! The damaged file is kept until the new one is complete, because openraft would stop if there were no snapshot.
+//! Replicas that receive the damaged file reject it. This module does not repair the file.
 
 use std::sync::{Arc, Weak};
 use std::time::Instant;
 
 use super::node::{Inner, RaftNode};
 
-/// Starts `scrub`.
 pub(super) fn watch(inner: &Arc<Inner>) {
     tokio::spawn(scrub(Arc::downgrade(inner)));
 }
@@ -18,15 +19,15 @@ async fn scrub(inner: Weak<Inner>) {
     let began = Instant::now();
     let looked = tokio::task::spawn_blocking(move || shelf.check_current()).await;
     match looked {
-        Ok(Ok(())) => tracing::debug!(took = ?began.elapsed(), "The snapshot on the shelf is whole"),
+        Ok(Ok(())) => tracing::debug!(took = ?began.elapsed(), "The current snapshot is intact"),
         Ok(Err(error)) => {
-            tracing::warn!(%error, "The snapshot on the shelf is damaged, and replaced by a new one: {error}");
+            tracing::warn!(%error, "The current snapshot is damaged and will be replaced: {error}");
             let Some(node) = inner.upgrade().map(RaftNode::of) else { return };
             if let Err(error) = node.trigger_snapshot().await {
-                tracing::warn!(%error, "No new snapshot is made: {error}");
+                tracing::warn!(%error, "Could not start a new snapshot: {error}");
             }
         }
-        // The replica stops.
+        // The replica is stopping.
         Err(_) => {}
     }
 }

@@ -1,7 +1,8 @@
-//! The server side between replicas. `node.rs` binds the listener and serves the router.
+//! HTTP server for requests from other replicas. The caller binds the listener and serves the router.
 //!
-//! Every request names its cluster and the node it is meant for; a foreign one is refused with a typed body. Bodies are bounded,
-//! and a snapshot goes to a file as it comes. Nothing here decides: openraft does.
+//! Every request contains the name of its cluster and the ID of its target node. If either is wrong, the server rejects
+//! the request and returns the reason as JSON (`Refused`). The size of each body is limited, and a snapshot is written
+//! to a file as it arrives. openraft makes all decisions.
 
 use std::io;
 
@@ -25,7 +26,7 @@ use super::snapshot::SnapshotFile;
 use super::types::{Types, Vote};
 use super::wire::{self, Refused};
 
-/// The routes that peers call, until `stop`: it ends what is never answered otherwise.
+/// Returns the routes for requests from peers. `stop` ends the responses of `alive`, which otherwise stay open.
 pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
     Router::new()
         .route(wire::APPEND, post(append))
@@ -56,7 +57,7 @@ impl IntoResponse for Refused {
     }
 }
 
-/// Refuses what is of another cluster or meant for another node, and everything once this replica must stop.
+/// Rejects requests from another cluster or for another node. Once this replica must stop, rejects all requests.
 async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Response {
     let from = number(request.headers(), wire::FROM_HEADER);
     let admitted = admitted(&node, request.headers());
@@ -68,16 +69,16 @@ async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Re
         Ok(()) => next.run(request).await,
         Err(refused) => refused.into_response(),
     };
-    if let Ok(disk) = HeaderValue::from_str(node.disks().own()) {
+    if let Ok(disk) = HeaderValue::from_str(node.disks().own_disk()) {
         response.headers_mut().insert(wire::DISK_HEADER, disk);
     }
-    // After the request: what it made this replica promise is in.
-    response.headers_mut().insert(wire::RULES_HEADER, HeaderValue::from(node.peer_rules().own().0));
+    response.headers_mut().insert(wire::RULES_HEADER, HeaderValue::from(node.peer_rules().own_rules().0));
+    // The version number is read after the request has been handled, because the request may have changed the identity file.
     response.headers_mut().insert(wire::EDITION_HEADER, HeaderValue::from(node.disks().own_edition()));
-    // A node of another cluster that has the same number is not meant.
+    // A node in another cluster may have the same ID. Its version number must not be confused with that of our peer.
     let seen = if is_ours { node.disks().edition_of(from) } else { 0 };
     response.headers_mut().insert(wire::SEEN_HEADER, HeaderValue::from(seen));
-    if let Ok(sideline) = HeaderValue::from_str(&node.sidelines().say_own()) {
+    if let Ok(sideline) = HeaderValue::from_str(&node.sidelines().own_header_value()) {
         response.headers_mut().insert(wire::SIDELINE_HEADER, sideline);
     }
     response
@@ -96,15 +97,16 @@ fn admitted(node: &RaftNode, headers: &HeaderMap) -> Result<(), Refused> {
         return Err(Refused::Stopped);
     }
     let from = says(wire::FROM_HEADER).and_then(|from| from.parse().ok()).zip(says(wire::DISK_HEADER));
-    let (from, disk) = from.ok_or_else(|| Refused::BadBody { why: "the sender does not say who it is".to_owned() })?;
+    let (from, disk) =
+        from.ok_or_else(|| Refused::BadBody { why: "the request does not identify its sender".to_owned() })?;
     node.disks().admit_lineage(from, says(wire::LINEAGE_HEADER).unwrap_or_default())?;
-    node.disks().is_seen_at(number(headers, wire::SEEN_HEADER))?;
-    node.disks().admit(from, disk, number(headers, wire::EDITION_HEADER))?;
-    node.peer_rules().hear(from, says(wire::RULES_HEADER));
+    node.disks().check_seen_edition(number(headers, wire::SEEN_HEADER))?;
+    node.disks().check_request(from, disk, number(headers, wire::EDITION_HEADER))?;
+    node.peer_rules().record_rules(from, says(wire::RULES_HEADER));
     Ok(())
 }
 
-/// The number in a header; 0 without one.
+/// Returns the number in a header, or 0 if there is none.
 fn number(headers: &HeaderMap, name: &str) -> u64 {
     headers.get(name).and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0)
 }
@@ -113,40 +115,40 @@ fn body<T: DeserializeOwned>(bytes: &Bytes) -> Result<T, Refused> {
     codec::decode(bytes).map_err(|e| Refused::BadBody { why: e.to_string() })
 }
 
-fn answer<T: Serialize, E>(result: Result<T, E>) -> Result<Vec<u8>, Refused> {
-    result.map(|answer| codec::encode(&answer)).map_err(|_| Refused::Stopped)
+fn encoded<T: Serialize, E>(result: Result<T, E>) -> Result<Vec<u8>, Refused> {
+    result.map(|response| codec::encode(&response)).map_err(|_| Refused::Stopped)
 }
 
 async fn append(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) -> Result<Vec<u8>, Refused> {
     let said = headers.get(wire::SIDELINE_HEADER).and_then(|said| said.to_str().ok());
-    node.sidelines().learn_all(said.unwrap_or_default());
+    node.sidelines().replace_statuses(said.unwrap_or_default());
     let time = headers.get(wire::CLOCK_HEADER).and_then(|time| time.to_str().ok());
     if time.is_some() {
         node.replica().leader_sends_its_time();
     }
-    let answered = node.raft().append_entries(body(&bytes)?).await;
-    let is_taken = !matches!(answered, Err(_) | Ok(AppendEntriesResponse::HigherVote(_)));
-    if let Some(at) = time.and_then(|time| time.parse().ok()).filter(|_| is_taken) {
-        node.replica().hear_leader(at);
+    let response = node.raft().append_entries(body(&bytes)?).await;
+    let is_accepted = !matches!(response, Err(_) | Ok(AppendEntriesResponse::HigherVote(_)));
+    if let Some(at) = time.and_then(|time| time.parse().ok()).filter(|_| is_accepted) {
+        node.replica().follow_leader_time(at);
     }
-    answer(answered)
+    encoded(response)
 }
 
 async fn vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
-    answer(node.raft().vote(body(&bytes)?).await)
+    encoded(node.raft().vote(body(&bytes)?).await)
 }
 
 async fn pre_vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
     let request: VoteRequest<Types> = body(&bytes)?;
     let asked = request.last_log_id;
-    let says = node.raft().pre_vote(request).await;
-    if says.as_ref().is_ok_and(|says| !says.vote_granted && says.last_log_id > asked) {
-        node.has_more_than_a_candidate();
+    let response = node.raft().pre_vote(request).await;
+    if response.as_ref().is_ok_and(|response| !response.vote_granted && response.last_log_id > asked) {
+        node.notify_candidate_rejected();
     }
-    answer(says)
+    encoded(response)
 }
 
-/// A body without content that ends when this process says goodbye; if it dies, its system breaks the connection instead.
+/// Returns an empty body that ends when this process shuts down. If the process dies, the operating system closes the connection instead.
 async fn alive(stop: CancellationToken) -> Body {
     let goodbye = futures::stream::once(async move {
         stop.cancelled().await;
@@ -156,7 +158,7 @@ async fn alive(stop: CancellationToken) -> Body {
 }
 
 async fn transfer(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
-    answer(node.raft().handle_transfer_leader(body(&bytes)?).await)
+    encoded(node.raft().handle_transfer_leader(body(&bytes)?).await)
 }
 
 async fn read_index(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {
@@ -178,10 +180,10 @@ async fn snapshot(State(node): State<RaftNode>, headers: HeaderMap, content: Bod
     let shelf = node.shelf();
     let check = tokio::task::spawn_blocking(move || shelf.check_content(file.path()).map(|meta| (meta, file))).await;
     let (meta, snapshot) = check.unwrap_or_else(|e| Err(io::Error::other(e))).map_err(refused)?;
-    answer(node.raft().install_full_snapshot(vote, openraft::Snapshot { meta, snapshot }).await)
+    encoded(node.raft().install_full_snapshot(vote, openraft::Snapshot { meta, snapshot }).await)
 }
 
-/// Writes the body to a file, synced: what is installed must survive a crash in the middle of it.
+/// Writes the body to a file and syncs it, because a snapshot must survive a crash during its installation.
 async fn receive(node: &RaftNode, content: Body) -> io::Result<SnapshotFile> {
     let snapshot = node.shelf().temporary()?;
     let mut file = tokio::fs::File::create(snapshot.path()).await?;
@@ -190,7 +192,7 @@ async fn receive(node: &RaftNode, content: Body) -> io::Result<SnapshotFile> {
     while let Some(chunk) = chunks.next().await {
         let chunk = chunk.map_err(io::Error::other)?;
         let left = bytes_left.checked_sub(chunk.len() as u64);
-        bytes_left = left.ok_or_else(|| io::Error::other("it is larger than this replica takes"))?;
+        bytes_left = left.ok_or_else(|| io::Error::other("it is larger than this replica accepts"))?;
         file.write_all(&chunk).await?;
     }
     file.flush().await?;

@@ -1,8 +1,9 @@
-//! The directory of snapshots: the current one, those that are being written or received, and what a crash left behind.
+//! The snapshot directory. It contains the current snapshot, snapshots that are being written or received, and files
+//! left over from a crash.
 //!
-//! A file gets its final name only when it is complete and on disk (write, fsync, rename, fsync of the directory). Which one is
-//! current is kept in memory: a listing of the directory beside a rename and a removal can miss both the old and the new one.
-//! Nothing here touches the database.
+//! A file gets its final name only once it is complete and on disk (write, fsync, rename, fsync of the directory). The
+//! current snapshot is remembered in memory, because a directory listing can miss both the old and the new file while
+//! one is replacing the other. This module does not use the database.
 
 use std::fs::{self, File};
 use std::io;
@@ -21,24 +22,25 @@ use super::types::{SnapshotMeta, Types};
 
 const SUFFIX: &str = "snapshot";
 
-/// Where the snapshots of one replica are.
+/// The snapshots of one replica.
 pub(crate) struct Shelf {
     dir: PathBuf,
     cluster: String,
     rules_max: Rules,
-    /// The newest complete one. Files are named, opened and removed under this lock.
+    /// The newest complete snapshot. The lock is held while files are renamed, opened or removed.
     current: Mutex<Option<SnapshotMeta>>,
     temporaries: AtomicU64,
 }
 
 impl Shelf {
-    /// Opens the directory and removes what was not finished, and what is no snapshot from its beginning to its end. That is no loss: its
-    /// rows are in the database, and openraft asks for a new one. What is between is looked through later (`scrub`): it is the whole
-    /// archive. `keep` is being installed: it is looked through at once, and must stay as it is.
+    /// Opens the directory. Removes unfinished snapshots, and those with an invalid beginning or end. No data is lost:
+    /// their rows are in the database, and openraft requests a new snapshot. `scrub` checks the rest of the current
+    /// snapshot later, because it contains the whole archive. `keep` is the name of the snapshot that is being
+    /// installed, if any. That file is checked completely before this returns, and is never removed.
     pub fn open(dir: PathBuf, cluster: &str, rules_max: Rules, keep: Option<&str>) -> io::Result<Self> {
         let is_new = !dir.exists();
         fs::create_dir_all(&dir)?;
-        // A power cut must not take the directory away from under a snapshot that is being installed.
+        // Without this sync, a power failure could remove the new directory, together with a snapshot that is being installed.
         dir.parent().filter(|_| is_new).map_or(Ok(()), sync_directory)?;
         let (current, temporaries) = (Mutex::new(None), AtomicU64::new(0));
         let shelf = Self { dir, cluster: cluster.to_owned(), rules_max, current, temporaries };
@@ -50,7 +52,7 @@ impl Shelf {
                 Ok(meta) => whole.push(meta),
                 Err(error) if keep == Some(&name) => return Err(error),
                 Err(error) => {
-                    tracing::warn!(path = %path.display(), %error, "Snapshot {name} is removed: {error}");
+                    tracing::warn!(path = %path.display(), %error, "Removing snapshot {name}: {error}");
                     fs::remove_file(&path)?;
                 }
             }
@@ -64,12 +66,12 @@ impl Shelf {
         Ok(shelf)
     }
 
-    /// The cluster that snapshots are made in and taken from.
+    /// Returns the cluster that these snapshots belong to.
     pub fn cluster(&self) -> &str {
         &self.cluster
     }
 
-    /// The newest complete snapshot, opened: it can be read even after it was replaced.
+    /// Opens the newest complete snapshot. It can still be read after a newer snapshot has replaced it.
     pub fn current(&self) -> io::Result<Option<openraft::alias::SnapshotOf<Types, SnapshotFile>>> {
         let current = self.lock();
         let Some(meta) = current.clone() else { return Ok(None) };
@@ -77,14 +79,15 @@ impl Shelf {
         Ok(Some(openraft::Snapshot { meta, snapshot }))
     }
 
-    /// A file for a snapshot that is being built or received; it goes when it is dropped without having been put on the shelf.
+    /// Creates a file for a snapshot that is being built or received. The file is removed when the returned value is
+    /// dropped, unless `put` has given the file its final name.
     pub fn temporary(&self) -> io::Result<SnapshotFile> {
         let n = self.temporaries.fetch_add(1, Ordering::Relaxed);
         SnapshotFile::temporary(self.dir.join(format!("{n}.tmp")))
     }
 
-    /// Gives a complete and synced file its name, and removes the one that it replaces. An older one than the current is only
-    /// dropped. Returns the name.
+    /// Gives a complete and synced file its final name, and removes the snapshot that it replaces. Ignores a file that
+    /// is older than the current snapshot. Returns the name.
     pub fn put(&self, meta: &SnapshotMeta, file: &SnapshotFile) -> io::Result<String> {
         let mut current = self.lock();
         let path = self.dir.join(name(meta));
@@ -110,25 +113,25 @@ impl Shelf {
         SnapshotReader::open(File::open(self.dir.join(name))?)
     }
 
-    /// A file must be whole, and of this cluster.
+    /// Checks a whole file, which must be complete and belong to this cluster.
     pub fn check(&self, path: &Path) -> io::Result<SnapshotMeta> {
         if path.extension().is_none_or(|e| e != SUFFIX) {
-            return Err(io::Error::other("it was not finished"));
+            return Err(io::Error::other("it is incomplete"));
         }
         self.check_content(path)
     }
 
-    /// A file must begin and end as a whole one of this cluster does.
+    /// Checks only the beginning and the end of a file.
     fn check_outline(&self, path: &Path) -> io::Result<SnapshotMeta> {
         if path.extension().is_none_or(|e| e != SUFFIX) {
-            return Err(io::Error::other("it was not finished"));
+            return Err(io::Error::other("it is incomplete"));
         }
         let reader = self.open_ours(path)?;
         snapshot_file::check_end(&mut File::open(path)?)?;
         Ok(reader.meta)
     }
 
-    /// Looks through the current one. It may be replaced meanwhile: what was opened can be read all the same.
+    /// Checks the whole current snapshot. The check continues even if a newer snapshot replaces this one in the meantime.
     pub fn check_current(&self) -> io::Result<()> {
         let Some(current) = self.current()? else { return Ok(()) };
         SnapshotReader::open(current.snapshot.into_file()?)?.verify().map(drop)
@@ -137,7 +140,7 @@ impl Shelf {
     fn open_ours(&self, path: &Path) -> io::Result<SnapshotReader> {
         let reader = SnapshotReader::open(File::open(path)?)?;
         if reader.cluster != self.cluster {
-            return Err(super::codec::invalid(format!("it was made in cluster {:?}", reader.cluster)));
+            return Err(super::codec::invalid(format!("it was created in cluster {:?}", reader.cluster)));
         }
         let (found, known) = (reader.rules, self.rules_max);
         if found > known {
@@ -146,7 +149,7 @@ impl Shelf {
         Ok(reader)
     }
 
-    /// The same as `check`, for a file that has no name yet.
+    /// Like `check`, but for a file that does not have its final name yet.
     pub fn check_content(&self, path: &Path) -> io::Result<SnapshotMeta> {
         self.open_ours(path)?.verify()
     }

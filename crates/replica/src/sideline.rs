@@ -1,8 +1,8 @@
-//! Who stands on the sideline: a node that votes and keeps the log, and is never in charge: a witness always, another one while it is in
-//! maintenance. This node's own standing, and what the others say of theirs.
+//! Sidelined nodes vote and store the log, but never take charge. A witness is always sidelined, any other node only during maintenance.
 //!
-//! Nodes tell each other with every request and answer (`network`, `server`): nothing of it is replicated, so that it works without a
-//! majority. Maintenance is a file in the data directory, and survives restarts. Who hands over and who campaigns is in `last_resort`.
+//! Nodes announce their status in every request and response (`network`, `server`). The status is not replicated
+//! through the log, so it can change without a majority. Maintenance is marked by a file in the data directory, and
+//! therefore survives restarts. `last_resort` explains when a sidelined node becomes the leader.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -15,21 +15,21 @@ use tokio::sync::watch;
 use brigade_kitchen::NodeId;
 use brigade_net::files::sync_directory;
 
-/// Name of the file in the data directory: while it is there, the node is in maintenance.
+/// A node is in maintenance as long as its data directory contains a file with this name.
 const FILE: &str = "maintenance";
 
-/// Why a node is not in charge, whoever leads.
+/// Why a node must not take charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Sideline {
-    /// It is configured to vote and to keep the log, and nothing else.
+    /// The node is configured only to vote and to store the log.
     Witness,
-    /// An operator works on it.
+    /// An operator is working on the node.
     Maintenance,
 }
 
 impl Sideline {
-    /// The word on the wire and in the API.
-    pub fn word(self) -> &'static str {
+    /// Returns the word that is used in headers and in the API.
+    pub fn as_str(self) -> &'static str {
         match self {
             Self::Witness => "witness",
             Self::Maintenance => "maintenance",
@@ -37,11 +37,11 @@ impl Sideline {
     }
 
     fn read(word: &str) -> Option<Self> {
-        [Self::Witness, Self::Maintenance].into_iter().find(|sideline| sideline.word() == word)
+        [Self::Witness, Self::Maintenance].into_iter().find(|sideline| sideline.as_str() == word)
     }
 }
 
-/// This node's standing, and the others' as they last said.
+/// The status of this node, and the last announced status of the others.
 #[derive(Debug)]
 pub(crate) struct Sidelines {
     node: NodeId,
@@ -52,14 +52,14 @@ pub(crate) struct Sidelines {
 }
 
 impl Sidelines {
-    /// Looks whether this node was in maintenance when it stopped.
+    /// Loads the status. Maintenance continues after a restart.
     pub fn load(node: NodeId, witness: bool, dir: PathBuf) -> Self {
         let maintenance = watch::Sender::new(dir.join(FILE).exists());
         Self { node, witness, maintenance, dir, others: Mutex::default() }
     }
 
-    /// This node's own standing; None: it may be in charge.
-    pub fn own(&self) -> Option<Sideline> {
+    /// Returns why this node must not take charge, or None if it is allowed to.
+    pub fn own_status(&self) -> Option<Sideline> {
         match (self.witness, *self.maintenance.borrow()) {
             (true, _) => Some(Sideline::Witness),
             (false, true) => Some(Sideline::Maintenance),
@@ -67,12 +67,12 @@ impl Sidelines {
         }
     }
 
-    /// Wakes whoever waits until this node's own standing is another.
+    /// Returns a receiver that is woken when this node's maintenance starts or ends.
     pub fn watch_own(&self) -> watch::Receiver<bool> {
         self.maintenance.subscribe()
     }
 
-    /// Begins or ends this node's maintenance; on disk when it returns.
+    /// Starts or ends this node's maintenance. The change is on disk when this returns.
     pub fn set_maintenance(&self, on: bool) -> io::Result<()> {
         let path = self.dir.join(FILE);
         if on {
@@ -87,13 +87,13 @@ impl Sidelines {
         Ok(())
     }
 
-    /// What a node last said of itself, or its leader of it.
+    /// Returns the last status that a node announced, or that a leader announced for it.
     pub fn of(&self, node: NodeId) -> Option<Sideline> {
-        if node == self.node { self.own() } else { self.others().get(&node).copied() }
+        if node == self.node { self.own_status() } else { self.others().get(&node).copied() }
     }
 
-    /// An answer came from this node; it says this of itself.
-    pub fn learn(&self, node: NodeId, said: &str) {
+    /// Records the status that a node announced for itself in a response.
+    pub fn record_status(&self, node: NodeId, said: &str) {
         let said = read(said).remove(&node);
         let mut others = self.others();
         match said {
@@ -102,22 +102,23 @@ impl Sidelines {
         };
     }
 
-    /// A leader says this of all whom it knows.
-    pub fn learn_all(&self, said: &str) {
+    /// Replaces the known status of all other nodes with the leader's announcement.
+    pub fn replace_statuses(&self, said: &str) {
         *self.others() = read(said);
     }
 
-    /// What this node says of itself, as the value of a header.
-    pub fn say_own(&self) -> String {
-        self.own().map_or_else(String::new, |sideline| say(&BTreeMap::from([(self.node, sideline)])))
+    /// Returns this node's own status as a header value.
+    pub fn own_header_value(&self) -> String {
+        self.own_status()
+            .map_or_else(String::new, |sideline| format_header_value(&BTreeMap::from([(self.node, sideline)])))
     }
 
-    /// What it says of all whom it knows.
-    pub fn say_all(&self) -> String {
+    /// Returns the status of all known nodes as a header value.
+    pub fn full_header_value(&self) -> String {
         let mut all = self.others().clone();
         all.remove(&self.node);
-        all.extend(self.own().map(|own| (self.node, own)));
-        say(&all)
+        all.extend(self.own_status().map(|own| (self.node, own)));
+        format_header_value(&all)
     }
 
     fn others(&self) -> parking_lot::MutexGuard<'_, BTreeMap<NodeId, Sideline>> {
@@ -125,12 +126,12 @@ impl Sidelines {
     }
 }
 
-/// `2=maintenance,3=witness`.
-fn say(all: &BTreeMap<NodeId, Sideline>) -> String {
-    all.iter().map(|(node, sideline)| format!("{node}={}", sideline.word())).collect::<Vec<_>>().join(",")
+/// Formats a header value, such as `2=maintenance,3=witness`.
+fn format_header_value(all: &BTreeMap<NodeId, Sideline>) -> String {
+    all.iter().map(|(node, sideline)| format!("{node}={}", sideline.as_str())).collect::<Vec<_>>().join(",")
 }
 
-/// What is not understood is not said.
+/// Parses a header value. Ignores invalid parts.
 fn read(said: &str) -> BTreeMap<NodeId, Sideline> {
     let one =
         |part: &str| part.split_once('=').and_then(|(node, word)| Some((node.parse().ok()?, Sideline::read(word)?)));
@@ -142,35 +143,35 @@ mod tests {
     use super::*;
 
     #[test]
-    fn maintenance_survives_a_restart_and_a_witness_is_one_for_good() {
+    fn maintenance_survives_restart_and_witness_stays_witness() {
         let dir = tempfile::tempdir().unwrap();
         let node = Sidelines::load(2, false, dir.path().into());
-        assert_eq!(node.own(), None);
+        assert_eq!(node.own_status(), None);
         node.set_maintenance(true).unwrap();
-        assert_eq!(Sidelines::load(2, false, dir.path().into()).own(), Some(Sideline::Maintenance));
+        assert_eq!(Sidelines::load(2, false, dir.path().into()).own_status(), Some(Sideline::Maintenance));
         node.set_maintenance(false).unwrap();
         node.set_maintenance(false).unwrap();
-        assert_eq!((node.own(), Sidelines::load(2, false, dir.path().into()).own()), (None, None));
+        assert_eq!((node.own_status(), Sidelines::load(2, false, dir.path().into()).own_status()), (None, None));
         let witness = Sidelines::load(3, true, dir.path().into());
         witness.set_maintenance(true).unwrap();
-        assert_eq!(witness.own(), Some(Sideline::Witness));
+        assert_eq!(witness.own_status(), Some(Sideline::Witness));
     }
 
     #[test]
-    fn what_a_node_says_of_itself_is_believed_until_it_says_otherwise() {
+    fn announced_status_is_kept_until_next_announcement() {
         let dir = tempfile::tempdir().unwrap();
         let (leader, follower) =
             (Sidelines::load(1, false, dir.path().into()), Sidelines::load(2, false, dir.path().into()));
         let witness = Sidelines::load(3, true, dir.path().into());
-        leader.learn(3, &witness.say_own());
+        leader.record_status(3, &witness.own_header_value());
         follower.set_maintenance(true).unwrap();
-        leader.learn(2, &follower.say_own());
-        assert_eq!(leader.say_all(), "2=maintenance,3=witness");
-        witness.learn_all(&leader.say_all());
+        leader.record_status(2, &follower.own_header_value());
+        assert_eq!(leader.full_header_value(), "2=maintenance,3=witness");
+        witness.replace_statuses(&leader.full_header_value());
         assert_eq!((witness.of(1), witness.of(2), witness.of(3)), (None, leader.of(2), leader.of(3)));
         follower.set_maintenance(false).unwrap();
-        leader.learn(2, &follower.say_own());
-        witness.learn_all(&leader.say_all());
+        leader.record_status(2, &follower.own_header_value());
+        witness.replace_statuses(&leader.full_header_value());
         assert_eq!(witness.of(2), None);
         for nonsense in ["", "x", "=", "2=", "2=chef", "-1=witness,,", "99999999999999999999=witness"] {
             assert!(read(nonsense).is_empty(), "{nonsense}");

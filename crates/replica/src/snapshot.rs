@@ -1,7 +1,7 @@
-//! Builds snapshots from a view of the database, and names a snapshot's file.
+//! Builds snapshots from a consistent view of the database. `SnapshotFile` is a snapshot on disk.
 //!
-//! The view is taken while the state machine stands still, and what the snapshot covers is read from that same view: meta and rows
-//! can't be of different moments. Building runs on its own thread and never holds up apply.
+//! The view is taken while no entry is being applied. The metadata is read from the same view, so it always matches the
+//! rows. Snapshots are built on a separate thread, and never delay new entries.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -25,12 +25,12 @@ use super::types::{SnapshotMeta, Types};
 type View<'a> = SnapshotWithThreadMode<'a, rocksdb::DB>;
 type Built = io::Result<SnapshotOf<Types, SnapshotFile>>;
 
-/// A snapshot on disk. A temporary one is removed when it is dropped.
+/// A snapshot on disk. If it is temporary, the file is removed when this value is dropped.
 #[derive(Debug)]
 pub(crate) struct SnapshotFile {
     path: PathBuf,
     temporary: bool,
-    /// Opened at once for a kept one, so that a newer snapshot may replace it meanwhile.
+    /// The open file, unless the snapshot is temporary. It remains readable after a newer snapshot has replaced it.
     file: Option<File>,
 }
 
@@ -53,7 +53,7 @@ impl SnapshotFile {
         self.temporary
     }
 
-    /// The content, from its beginning.
+    /// Returns the open file, positioned at its beginning.
     pub fn into_file(mut self) -> io::Result<File> {
         self.file.take().map_or_else(|| File::open(&self.path), Ok)
     }
@@ -62,33 +62,33 @@ impl SnapshotFile {
 impl Drop for SnapshotFile {
     fn drop(&mut self) {
         if self.temporary {
-            // It is gone already when it was put on the shelf; what can't be removed now is removed at the next start.
+            // If `Shelf::put` has renamed the file, there is nothing to remove. If the removal fails, the next start removes the file.
             let _ = fs::remove_file(&self.path);
         }
     }
 }
 
-/// Holds the view until the snapshot is built, or lets it go when dropped.
+/// A builder that holds the view until the snapshot is built. Dropping it releases the view.
 pub(crate) struct SnapshotBuilder {
     start: Sender<oneshot::Sender<Built>>,
 }
 
 impl SnapshotBuilder {
-    /// Takes the view on a thread of its own (a view borrows the database) and waits until it is taken.
+    /// Takes the view on a separate thread, which is needed because the view borrows the database. Returns after the view has been taken.
     pub async fn take_view(store: Arc<Store>, shelf: Arc<Shelf>) -> Self {
         let (start, started) = channel::<oneshot::Sender<Built>>();
         let (taken, view_taken) = oneshot::channel();
         let work = move || {
             let view = store.db.snapshot();
             let _ = taken.send(());
-            if let Ok(answer) = started.recv() {
+            if let Ok(done) = started.recv() {
                 let built = build(&store, &view, &shelf);
-                let _ = answer.send(store.fatal.check("snapshot", built));
+                let _ = done.send(store.fatal.check("snapshot", built));
             }
         };
         let thread = std::thread::Builder::new().name("raft-snapshot".to_owned()).spawn(work);
         thread.expect("the system can start a thread");
-        // An error means that the thread is gone; then building fails, and says so.
+        // An error means that the thread has ended. In this case, `build_snapshot` fails and reports it.
         let _ = view_taken.await;
         Self { start }
     }
@@ -98,9 +98,9 @@ impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
     type SnapshotData = SnapshotFile;
 
     async fn build_snapshot(&mut self) -> Built {
-        let (answer, built) = oneshot::channel();
+        let (done, built) = oneshot::channel();
         let gone = |_| io::Error::other("the thread with the view of the database has ended");
-        self.start.send(answer).map_err(|_| gone(()))?;
+        self.start.send(done).map_err(|_| gone(()))?;
         built.await.map_err(|_| gone(()))?
     }
 }
@@ -109,18 +109,18 @@ fn build(store: &Store, view: &View<'_>, shelf: &Shelf) -> Built {
     let file = shelf.temporary()?;
     let (meta, written) = write(store, view, shelf.cluster(), File::create(file.path())?)?;
     written.sync_all()?;
-    // openraft takes the meta from here, and asks for the current snapshot when it sends one.
+    // openraft uses only the metadata of this value. To send a snapshot, it requests the current one.
     let built = SnapshotFile { temporary: false, path: file.path.clone(), file: Some(File::open(&file.path)?) };
     shelf.put(&meta, &file)?;
     Ok(openraft::Snapshot { meta, snapshot: built })
 }
 
-/// Writes all that a view sees.
+/// Writes the whole content of a view as a snapshot.
 pub(crate) fn write<W: Write>(store: &Store, view: &View<'_>, cluster: &str, to: W) -> io::Result<(SnapshotMeta, W)> {
     let (meta, rules) = (meta(store, view)?, rules(store, view)?);
     let mut writer = SnapshotWriter::new(to, cluster, &meta, rules)?;
     for (part, family) in [(Part::State, STATE), (Part::Archive, ARCHIVE)] {
-        // What is read once for the snapshot must not push out what every order looks for.
+        // Each block is read only once here, so it must not evict cached blocks that are needed for orders.
         let mut options = ReadOptions::default();
         options.fill_cache(false);
         for row in view.iterator_cf_opt(store.cf(family), options, IteratorMode::Start) {
@@ -131,7 +131,7 @@ pub(crate) fn write<W: Write>(store: &Store, view: &View<'_>, cluster: &str, to:
     Ok((meta, writer.finish()?))
 }
 
-/// What the view covers.
+/// Returns the last applied log entry and the members at the time of the view.
 fn meta(store: &Store, view: &View<'_>) -> io::Result<SnapshotMeta> {
     let record = |key: &str| view.get_cf(store.cf(META), key).map_err(io::Error::other);
     let applied = record(key::APPLIED)?.map(|bytes| codec::decode(&bytes)).transpose()?;
@@ -139,7 +139,7 @@ fn meta(store: &Store, view: &View<'_>) -> io::Result<SnapshotMeta> {
     Ok(SnapshotMeta { last_log_id: applied, last_membership: membership.unwrap_or_default() })
 }
 
-/// The rules that held when the view was taken.
+/// Returns the kitchen's rules version at the time of the view.
 fn rules(store: &Store, view: &View<'_>) -> io::Result<Rules> {
     let row = view.get_cf(store.cf(STATE), rows::meta_key()).map_err(io::Error::other)?;
     rows::rules_in(row.as_deref()).map_err(codec::invalid)

@@ -1,8 +1,9 @@
-//! The file format of a snapshot: a magic, then frames with a checksum each, and an end that counts them.
+//! The file format of a snapshot: a magic number, frames with checksums, and an end frame with the number of frames.
 //!
-//! Frame: kind (1 byte), length and CRC32 of kind and payload (4 bytes each, little endian), payload. First the header (what the
-//! snapshot covers), then rows of the state in key order, rows of the archive in key order, then the end. Never holds more than
-//! one frame in memory. Used to build, verify, send and install.
+//! A frame consists of a kind (1 byte), a length and a CRC-32 of kind and payload (4 bytes each, little endian), and
+//! the payload. The first frame is a header that describes the snapshot. It is followed by the rows of the state and
+//! the rows of the archive, each in key order. At most one frame is held in memory. Snapshots are built, verified, sent
+//! and installed in this format.
 
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -15,26 +16,26 @@ use super::codec;
 use super::types::SnapshotMeta;
 
 const MAGIC: &[u8; 8] = b"BRIGSNP1";
-/// Rows are gathered to about this many bytes a frame.
+/// Approximate size of a frame of rows, in bytes.
 const FRAME_BYTES: usize = 256 * 1024;
-/// A longer frame is refused before it is read.
+/// Maximum length of a frame, in bytes. Longer frames are rejected before they are read.
 const FRAME_BYTES_MAX: u32 = 64 << 20;
 
-/// Kind, length and checksum.
+/// Size of a frame's kind, length and checksum, in bytes.
 const HEAD_BYTES: u64 = 9;
 
 const HEADER: u8 = b'H';
 const ROWS: [u8; 2] = [b'S', b'A'];
 const END: u8 = b'E';
 
-/// What is wrong with a snapshot file.
+/// Damage found in a snapshot file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Damage {
     #[error("a checksum does not match its content")]
     Checksum,
     #[error("the file ends too early")]
     Truncated,
-    #[error("this is no snapshot of this program: {0}")]
+    #[error("this is not a snapshot created by this program: {0}")]
     Foreign(&'static str),
 }
 
@@ -44,7 +45,7 @@ impl From<Damage> for io::Error {
     }
 }
 
-/// Which rows: the kitchen's state or the archive.
+/// The part of a snapshot that a row belongs to: the kitchen's state or the archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
     State,
@@ -55,7 +56,7 @@ pub(crate) enum Part {
 struct Header {
     cluster: String,
     meta: SnapshotMeta,
-    /// The rules that held when it was made: who does not know them must not read on.
+    /// The kitchen's rules version when the snapshot was created. A program that does not support this version must not read the rows.
     #[serde(default)]
     rules: Rules,
 }
@@ -65,7 +66,6 @@ struct End {
     frames: u64,
 }
 
-/// Writes one snapshot.
 pub(crate) struct SnapshotWriter<W: Write> {
     file: BufWriter<W>,
     frames: u64,
@@ -83,7 +83,7 @@ impl<W: Write> SnapshotWriter<W> {
         Ok(writer)
     }
 
-    /// Adds a row; all of the state first, each part in key order.
+    /// Adds a row. The caller adds the rows of the state first, then those of the archive, each in key order.
     pub fn row(&mut self, part: Part, key: &[u8], value: &[u8]) -> io::Result<()> {
         if part != self.part || self.pending.len() >= FRAME_BYTES {
             self.flush_rows()?;
@@ -96,7 +96,7 @@ impl<W: Write> SnapshotWriter<W> {
         Ok(())
     }
 
-    /// Writes the end. Nothing is synced.
+    /// Writes the end frame. Does not sync.
     pub fn finish(mut self) -> io::Result<W> {
         self.flush_rows()?;
         let end = End { frames: self.frames };
@@ -119,15 +119,15 @@ impl<W: Write> SnapshotWriter<W> {
     }
 }
 
-/// Reads one snapshot, frame by frame, and checks each.
+/// A reader that checks each frame of a snapshot.
 pub(crate) struct SnapshotReader {
     file: BufReader<File>,
     frames: u64,
-    /// What the snapshot covers.
+    /// The last log entry that the snapshot includes, and the members at that point.
     pub meta: SnapshotMeta,
-    /// The cluster that it was made in.
+    /// The cluster in which the snapshot was created.
     pub cluster: String,
-    /// The rules that held.
+    /// The kitchen's rules version when the snapshot was created.
     pub rules: Rules,
 }
 
@@ -147,7 +147,7 @@ impl SnapshotReader {
         Ok(Self { file, frames: 1, meta, cluster, rules })
     }
 
-    /// The next rows; None at an end that is as it should be.
+    /// Returns the rows of the next frame, or None after a valid end frame.
     pub fn next(&mut self) -> io::Result<Option<(Part, Rows)>> {
         let (kind, payload) = frame(&mut self.file)?;
         let part = match kind {
@@ -160,7 +160,7 @@ impl SnapshotReader {
         Ok(Some((part, Rows { bytes: payload, at: 0 })))
     }
 
-    /// Reads to the end, so that every checksum has been compared.
+    /// Reads the whole file, and verifies every checksum.
     pub fn verify(mut self) -> io::Result<SnapshotMeta> {
         while self.next()?.is_some() {}
         Ok(self.meta)
@@ -172,12 +172,12 @@ impl SnapshotReader {
         }
         match self.file.read(&mut [0])? {
             0 => Ok(None),
-            _ => Err(Damage::Foreign("bytes behind the end").into()),
+            _ => Err(Damage::Foreign("data after the end").into()),
         }
     }
 }
 
-/// True ends only: the file was written to its end, and is not cut. What is between is not read.
+/// Checks that the file ends with a valid end frame, and is therefore complete. Does not read the rest of the file.
 pub(crate) fn check_end(file: &mut (impl Read + Seek)) -> io::Result<()> {
     let length = file.seek(SeekFrom::End(0))?;
     let shortest = HEAD_BYTES + codec::encode(&End { frames: 0 }).len() as u64;
@@ -218,7 +218,7 @@ impl Iterator for Rows {
         if row.is_none() {
             self.at = self.bytes.len();
         }
-        Some(row.ok_or_else(|| Damage::Foreign("rows that are cut").into()))
+        Some(row.ok_or_else(|| Damage::Foreign("truncated rows").into()))
     }
 }
 
@@ -230,7 +230,7 @@ fn frame(file: &mut impl Read) -> io::Result<(u8, Vec<u8>)> {
     if length > FRAME_BYTES_MAX {
         return Err(Damage::Checksum.into());
     }
-    // Not more than what is really there is kept, whatever the length says.
+    // Allocates memory only for bytes that the file really contains, whatever the length field claims.
     let mut payload = Vec::new();
     file.take(length.into()).read_to_end(&mut payload)?;
     if payload.len() < length as usize {
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_gives_back_its_rows_in_order() {
+    fn reader_returns_rows_in_written_order() {
         let mut reader = open(&written()).unwrap();
         let mut rows = vec![];
         while let Some((part, frame)) = reader.next().unwrap() {
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_or_missing_byte_anywhere_is_noticed() {
+    fn flipped_or_missing_byte_is_detected() {
         let good = written();
         open(&good).unwrap().verify().unwrap();
         for at in (0..good.len()).step_by(997).chain([good.len() - 1]) {

@@ -1,7 +1,7 @@
-//! How much room is left on the disk of the data directory: the early alarm. A database whose disk is full can't go on, so the program
-//! stops taking orders before that, and goes on finishing.
+//! Monitors the free space on the disk that contains the data directory. The database can't continue on a full disk.
+//! The program therefore stops accepting orders before the disk is full, and only finishes open ones.
 //!
-//! Nothing here decides, and nothing here is an error: a file system that does not tell is not called low.
+//! If the file system does not report its free space, this module assumes that there is enough. It makes no decisions.
 
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -10,51 +10,51 @@ use parking_lot::Mutex;
 
 use super::node::{Inner, RaftNode};
 
-/// How often a change is looked for, to be logged.
-const LOOK_EVERY: Duration = Duration::from_secs(2);
+/// How often the free space is checked, to log changes.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// An order that comes so soon behind one that had room has it too: thousands a second need not ask each.
+/// How long a result is reused if there is enough space. With thousands of orders per second, a check for each order would be wasteful.
 const KNOWN_FOR: Duration = Duration::from_millis(2);
 
-/// What the last order that asked was told, and when.
+/// The result of the last check that was made for an order, and when it was made.
 #[derive(Debug, Default)]
-pub(super) struct LastTold(Mutex<Option<(Instant, Space)>>);
+pub(super) struct LastSpaceCheck(Mutex<Option<(Instant, Space)>>);
 
-/// Room on the disk, in bytes.
+/// Free disk space, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Space {
-    /// What this program may still use; None if the file system does not tell.
+    /// Space available to this program. None if the file system does not report it.
     pub free_bytes: Option<u64>,
-    /// With less than this it is low.
+    /// The disk is considered nearly full if `free_bytes` is below this value.
     pub free_min_bytes: u64,
 }
 
 impl Space {
-    /// True if orders must wait until somebody makes room.
+    /// Returns true if there is too little free space to accept new orders.
     pub fn is_low(&self) -> bool {
         self.free_bytes.is_some_and(|free| free < self.free_min_bytes)
     }
 }
 
 impl RaftNode {
-    /// The room that is left for one more order: now, or a moment ago when another one came.
+    /// Returns the free space, to decide whether to accept an order. May reuse a result that is up to `KNOWN_FOR` old.
     pub fn space_for_an_order(&self) -> Space {
-        let mut last = self.space_told().0.lock();
+        let mut last = self.last_space_check().0.lock();
         match *last {
-            Some((at, told)) if !told.is_low() && at.elapsed() < KNOWN_FOR => told,
+            Some((at, found)) if !found.is_low() && at.elapsed() < KNOWN_FOR => found,
             _ => last.insert((Instant::now(), self.space())).1,
         }
     }
 
-    /// The room that is left now.
+    /// Returns the current free space.
     pub fn space(&self) -> Space {
-        let told = rustix::fs::statvfs(&self.options().data_dir);
-        let free_bytes = told.ok().map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
+        let found = rustix::fs::statvfs(&self.options().data_dir);
+        let free_bytes = found.ok().map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
         Space { free_bytes, free_min_bytes: self.options().free_min_bytes }
     }
 }
 
-/// Logs when the room becomes low, and when it is enough again. Ends with the replica.
+/// Logs when disk space runs low, and when there is enough again. Runs until the replica stops.
 pub(super) async fn follow(inner: Weak<Inner>) {
     let mut was_low = false;
     while let Some(node) = inner.upgrade().map(RaftNode::of) {
@@ -65,18 +65,19 @@ pub(super) async fn follow(inner: Weak<Inner>) {
             (false, true) => {
                 tracing::warn!(
                     free_mb = free,
-                    "The disk of {dir} is nearly full: {free} MB are free and {min} MB are wanted. Make room before it is full"
+                    "The disk that contains {dir} is nearly full: {free} MB are free, but {min} MB are needed. Free up space before the disk is full"
                 );
             }
-            (true, false) => tracing::info!(free_mb = free, "The disk of {dir} has room again: {free} MB"),
+            (true, false) => {
+                tracing::info!(free_mb = free, "The disk that contains {dir} has enough free space again: {free} MB")
+            }
             (false, false) | (true, true) => {}
         }
         was_low = space.is_low();
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(CHECK_INTERVAL).await;
     }
 }
 
-/// Starts `follow`.
 pub(super) fn watch(inner: &Arc<Inner>) {
     tokio::spawn(follow(Arc::downgrade(inner)));
 }

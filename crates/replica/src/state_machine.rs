@@ -1,7 +1,8 @@
-//! Applies committed entries: kitchen first, then the touched rows and the applied index in one batch, then the answers.
+//! Applies committed entries to the kitchen, writes the changed rows and the applied index in one batch, and then
+//! returns the replies to the proposers.
 //!
-//! The batch is not synced: the log has the entries, and one write-ahead log keeps the order. Never calls back into Raft, never
-//! waits for an observer. Called by openraft's worker alone.
+//! The batch needs no sync: after a power failure, its entries are applied again from the Raft log, which uses the same
+//! write-ahead log. This module never calls Raft and never waits for an observer. Only openraft's worker calls it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -26,12 +27,12 @@ use super::replica::Replica;
 use super::shelf::Shelf;
 use super::snapshot::{SnapshotBuilder, SnapshotFile};
 use super::store::{ARCHIVE, STATE, Store, key};
-use super::types::{Answer, LogEntry, LogId, Observed, SnapshotMeta, StoredMembership, Types};
+use super::types::{ApplyResult, LogEntry, LogId, Observed, SnapshotMeta, StoredMembership, Types};
 
-/// A batch is written when it holds this many bytes, however many entries are still to come.
+/// A batch is written once it contains this many bytes, even if more entries are waiting.
 const BATCH_BYTES_MAX: usize = 1 << 20;
 
-/// The state machine as openraft drives it.
+/// The state machine that openraft calls.
 pub(crate) struct StateMachine {
     store: Arc<Store>,
     replica: Arc<Replica>,
@@ -42,25 +43,25 @@ pub(crate) struct StateMachine {
     rules_max: Rules,
 }
 
-/// What the entries of one batch did, until it is written.
+/// Changes from applied entries that have not been written yet.
 struct Batch<'a> {
     rows: WriteBatch,
-    /// The kitchen's rows, of which only the last state is written.
+    /// Changed rows of the kitchen. Only the last value of each row is written.
     state: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
-    /// Bytes in `state`, with those that were replaced.
+    /// Bytes added to `state` so far, including values that have since been replaced.
     state_bytes: usize,
     archive: Overlay<'a>,
-    answers: Vec<(Option<ApplyResponder<Types>>, Answer)>,
-    /// For the observer, if there is one.
+    results: Vec<(Option<ApplyResponder<Types>>, ApplyResult)>,
+    /// Digests for the observer, if there is one.
     digests: Vec<Digest>,
     applied: LogId,
     measured: bool,
-    /// Whose clock the entries carry; None while there is none of the kitchen's: Raft's own carry no time.
+    /// The node whose clock provided the entries' timestamps. None while the batch contains only Raft's own entries, which have no timestamp.
     stamp: Option<Stamp>,
 }
 
 impl StateMachine {
-    /// Over an opened database, whose kitchen is in `replica`.
+    /// Creates the state machine for an open database. `replica` contains the kitchen that was loaded from it.
     pub fn new(store: Arc<Store>, replica: Arc<Replica>, shelf: Arc<Shelf>, options: &Options) -> io::Result<Self> {
         let applied = store.meta(key::APPLIED)?;
         let membership = store.meta(key::MEMBERSHIP)?.unwrap_or_default();
@@ -75,27 +76,27 @@ impl StateMachine {
         batch: &mut Batch<'_>,
     ) -> io::Result<()> {
         let index = entry.log_id.index;
-        let mut answer = Answer { reply: None, observed: Arc::new(Observed { index, ..Observed::default() }) };
+        let mut result = ApplyResult { reply: None, observed: Arc::new(Observed { index, ..Observed::default() }) };
         match entry.payload {
             EntryPayload::Blank => {}
             EntryPayload::Normal(proposal) => {
                 let leaders_send_time = self.replica.leaders_send_time();
-                batch.see_stamp(&proposal.0, responder.is_some(), leaders_send_time);
+                batch.record_stamp(&proposal.0, responder.is_some(), leaders_send_time);
                 batch.measured |= measures_time(&proposal.0) && self.replica.proves_time(index, responder.is_some());
-                answer = self.apply_kitchen(index, &proposal.0, batch)?;
+                result = self.apply_kitchen(index, &proposal.0, batch)?;
             }
             EntryPayload::Membership(membership) => {
                 self.membership = StoredMembership::new(Some(entry.log_id), membership);
                 self.store.put_meta(&mut batch.rows, key::MEMBERSHIP, &self.membership);
             }
         }
-        events::put(&self.store, &mut batch.rows, &answer.observed);
+        events::put(&self.store, &mut batch.rows, &result.observed);
         batch.applied = entry.log_id;
-        batch.answers.push((responder, answer));
+        batch.results.push((responder, result));
         Ok(())
     }
 
-    fn apply_kitchen(&self, index: u64, entry: &Entry, batch: &mut Batch<'_>) -> io::Result<Answer> {
+    fn apply_kitchen(&self, index: u64, entry: &Entry, batch: &mut Batch<'_>) -> io::Result<ApplyResult> {
         if let Command::RaiseRules { to } = entry.command
             && to > self.rules_max
         {
@@ -112,9 +113,9 @@ impl StateMachine {
             self.put_row(&mut batch.rows, ARCHIVE, &row.key, row.value.as_deref());
         }
         batch.archive.add(archive);
-        batch.touch(rows);
+        batch.add_state_rows(rows);
         let observed = Observed { index, at: entry.at, wall: entry.wall, events };
-        Ok(Answer { reply: Some(reply), observed: Arc::new(observed) })
+        Ok(ApplyResult { reply: Some(reply), observed: Arc::new(observed) })
     }
 
     fn put_row(&self, batch: &mut WriteBatch, family: &str, key: &[u8], value: Option<&[u8]>) {
@@ -124,10 +125,10 @@ impl StateMachine {
         }
     }
 
-    /// Written first, answered then.
+    /// Writes the batch, and then returns the replies to the proposers.
     fn commit(&mut self, mut batch: Batch<'_>) -> io::Result<()> {
         if batch.stamp.is_some() {
-            batch.touch(vec![self.replica.kitchen().first_row()]);
+            batch.add_state_rows(vec![self.replica.kitchen().first_row()]);
         }
         for (key, value) in &batch.state {
             self.put_row(&mut batch.rows, STATE, key, value.as_deref());
@@ -138,15 +139,15 @@ impl StateMachine {
         if let Some(observer) = &self.observer {
             observer.applied(&batch.digests);
         }
-        let observed = batch.answers.iter().filter(|(_, answer)| answer.reply.is_some());
-        let observed: Vec<_> = observed.map(|(_, answer)| answer.observed.clone()).collect();
+        let observed = batch.results.iter().filter(|(_, result)| result.reply.is_some());
+        let observed: Vec<_> = observed.map(|(_, result)| result.observed.clone()).collect();
         if let Some(stamp) = batch.stamp {
-            self.replica.move_clock(batch.measured, stamp);
+            self.replica.update_clock(batch.measured, stamp);
         }
-        // Who proposed is answered before everybody who watches is woken: they would run first.
-        for (responder, answer) in batch.answers {
+        // Proposers get their replies before observers are woken, because the observers would otherwise run first.
+        for (responder, result) in batch.results {
             if let Some(responder) = responder {
-                responder.send(answer);
+                responder.send(result);
             }
         }
         self.replica.publish(batch.applied.index, observed);
@@ -179,7 +180,7 @@ impl<'a> Batch<'a> {
             state: BTreeMap::new(),
             state_bytes: 0,
             archive,
-            answers: vec![],
+            results: vec![],
             digests: vec![],
             applied,
             measured: false,
@@ -191,18 +192,19 @@ impl<'a> Batch<'a> {
         self.rows.size_in_bytes() + self.state_bytes
     }
 
-    fn touch(&mut self, rows: Vec<Row>) {
+    fn add_state_rows(&mut self, rows: Vec<Row>) {
         for Row { key, value } in rows {
             self.state_bytes += key.len() + value.as_ref().map_or(0, Vec::len);
             self.state.insert(key, value);
         }
     }
 
-    /// The last one counts; but once another node has taken charge, its clock leads.
-    fn see_stamp(&mut self, entry: &Entry, own: bool, leaders_send_time: bool) {
+    /// Records which node's clock provided this entry's timestamp. If another node has taken charge in this batch, its clock remains the reference.
+    fn record_stamp(&mut self, entry: &Entry, own: bool, leaders_send_time: bool) {
         let stamp = match entry.command {
             _ if own => Stamp::Own,
-            // The clocks of nodes that measure time agree. If this entry shows another time, it is old.
+            // If time was measured without interruption, the clocks of all nodes agree. A different time in this entry
+            // only means that the entry is old.
             Command::TakeCharge { gap_measured: true, .. } if leaders_send_time => Stamp::Other,
             Command::TakeCharge { .. } => Stamp::NewCharge,
             _ => Stamp::Other,
@@ -213,8 +215,9 @@ impl<'a> Batch<'a> {
     }
 }
 
-/// An entry of a tenure proves that time was measured, or that the kitchen was told of the gap when the tenure began. A
-/// client's entry proves nothing: a node that has just been started stamps it with a clock that stood still.
+/// Returns true if the node in charge proposed the entry. Such an entry proves that time was measured without
+/// interruption, or that `TakeCharge` has informed the kitchen of the gap. A client's entry proves nothing: the node
+/// that proposed it may have just started, in which case its clock does not include the preceding downtime.
 fn measures_time(entry: &Entry) -> bool {
     entry.epoch.is_some() || matches!(entry.command, Command::TakeCharge { .. })
 }
@@ -251,8 +254,8 @@ impl RaftStateMachine<Types> for StateMachine {
         self.replica.change(|current| *current = kitchen);
         self.applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();
-        // Whose clock leads now is not known: it may be one that is behind.
-        self.replica.move_clock(false, Stamp::NewCharge);
+        // It is unknown which node's clock is now the reference. That clock may be behind this node's clock.
+        self.replica.update_clock(false, Stamp::NewCharge);
         self.replica.publish(meta.last_log_id.map_or(0, |id| id.index), []);
         Ok(())
     }

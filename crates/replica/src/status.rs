@@ -1,7 +1,7 @@
-//! How this replica stands in its cluster: a cheap copy of openraft's metrics for the rest of the program.
+//! A replica's status in its cluster, extracted from openraft's metrics for the rest of the program.
 //!
-//! For decisions about who may act use `RaftNode::quorum_age_ms` and the epoch; a role alone proves nothing (a leader that was cut
-//! off goes on calling itself one).
+//! To decide whether a node may act, use `RaftNode::quorum_age_ms` and the epoch. The role alone proves nothing,
+//! because a leader that has been cut off still considers itself the leader.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,58 +19,56 @@ use super::clock::SleepGuard;
 use super::fatal::Fatal;
 use super::types::{Peer, RaftMetrics, Types};
 
-/// What this replica is in Raft.
+/// A replica's role in Raft.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// Receives the log and does not vote (yet).
+    /// Receives the log, but does not vote (yet).
     #[default]
     Learner,
     /// Receives the log and votes.
     Follower,
     /// Asks for votes.
     Candidate,
-    /// Was elected, as far as it knows.
+    /// Was elected, as far as this replica knows.
     Leader,
     /// Has stopped.
     Stopped,
 }
 
-/// Who leads, and where its API is.
+/// The current leader and the address of its API.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LeaderInfo {
-    /// The node.
     pub node: NodeId,
     /// Address of its HTTP API.
     pub api: String,
 }
 
-/// A replica's standing.
+/// A replica's view of itself and its cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Status {
-    /// What this replica is.
     pub role: Role,
     /// Raft's term.
     pub term: u64,
-    /// Who leads, as far as this replica knows.
+    /// The current leader, as far as this replica knows.
     pub leader: Option<LeaderInfo>,
-    /// Index of the last entry in the log here.
+    /// Index of the last entry in this replica's log.
     pub last_log: Option<u64>,
-    /// Index of the last entry that is known to be committed.
+    /// Index of the last entry known to be committed.
     pub committed: Option<u64>,
     /// Index of the last applied entry.
     pub applied: Option<u64>,
-    /// Index that the newest snapshot covers.
+    /// Index of the last entry that the newest snapshot includes.
     pub snapshot: Option<u64>,
-    /// Index of the last entry that is gone from the log here: a member that is further behind gets a snapshot.
+    /// Index of the last entry that was purged from this replica's log. A member that is further behind gets a snapshot.
     pub purged: Option<u64>,
-    /// The voters and where they are.
+    /// The voters and their addresses.
     pub voters: BTreeMap<NodeId, String>,
-    /// Those that learn and do not vote (yet), and where they are.
+    /// The learners, which do not vote (yet), and their addresses.
     pub learners: BTreeMap<NodeId, String>,
-    /// On a leader: milliseconds since a majority acknowledged, when this status was made. Not for leases.
+    /// On the leader: milliseconds between the last acknowledgement by a majority and the creation of this status. Must not be used for leases.
     pub millis_since_quorum_ack: Option<u64>,
-    /// On a leader: what each other member has stored.
+    /// On the leader: index of the last entry that each other member has stored.
     pub matched: BTreeMap<NodeId, Option<u64>>,
 }
 
@@ -96,7 +94,7 @@ impl Status {
     }
 }
 
-/// The leader that these metrics name. It may have been replaced, or be this node cut off from the others.
+/// Returns the leader according to these metrics. Another node may already have replaced it.
 pub(crate) fn leader(metrics: &RaftMetrics) -> Option<LeaderInfo> {
     let node = metrics.current_leader?;
     let Peer { api, .. } = metrics.membership_config.get_node(&node)?.clone();
@@ -114,7 +112,7 @@ fn role(metrics: &RaftMetrics) -> Role {
     }
 }
 
-/// Age of the last acknowledgement by a majority; None if there was none, or this node does not lead.
+/// Returns the age of the last acknowledgement by a majority. Returns None if there has been no acknowledgement, or if this node is not the leader.
 pub(crate) fn quorum_age(metrics: &RaftMetrics, sleep: &SleepGuard) -> Option<Duration> {
     if metrics.state != ServerState::Leader || metrics.running_state.is_err() {
         return None;
@@ -127,7 +125,7 @@ pub(crate) fn quorum_age(metrics: &RaftMetrics, sleep: &SleepGuard) -> Option<Du
     sleep.age(acked)
 }
 
-/// Copies the metrics as they change, and raises when openraft has failed. Ends when openraft does.
+/// Updates the status when the metrics change, and raises `fatal` if openraft fails. Runs until openraft stops.
 pub(crate) async fn follow(
     mut metrics: WatchReceiverOf<Types, RaftMetrics>,
     status: Arc<watch::Sender<Status>>,
@@ -135,10 +133,10 @@ pub(crate) async fn follow(
 ) {
     let mut before: Option<RaftMetrics> = None;
     loop {
-        // Looked at and cloned at once: a held borrow would stall openraft's core.
+        // The metrics are compared and cloned within a short borrow, because a longer one would block openraft's core.
         let changed = {
             let now = metrics.borrow_watched();
-            let is_same = before.as_ref().is_some_and(|before| stand_alike(before, &now));
+            let is_same = before.as_ref().is_some_and(|before| is_same_status(before, &now));
             (!is_same).then(|| now.clone())
         };
         if let Some(now) = changed {
@@ -150,14 +148,15 @@ pub(crate) async fn follow(
             }
         }
         if metrics.changed().await.is_err() {
-            // A core that stops says so in its last metrics. One that panics does not, and a replica without it would look alive.
-            return fatal.raise("raft ended without a word: it panicked");
+            // A core that stops normally says so in its last metrics. A core that panics does not, and the replica would still appear to be running.
+            return fatal.raise("raft ended without reporting an error: it panicked");
         }
     }
 }
 
-/// True if all that a status says is the same, but for the age of the last acknowledgement: that changes with every heartbeat, and wakes nobody.
-fn stand_alike(one: &RaftMetrics, other: &RaftMetrics) -> bool {
+/// Returns true if both metrics result in the same status, ignoring the age of the last acknowledgement. That age
+/// changes with every heartbeat, and must not wake watchers.
+fn is_same_status(one: &RaftMetrics, other: &RaftMetrics) -> bool {
     let of = |m: &RaftMetrics| {
         let log = (m.last_log_index, m.local_committed, m.last_applied, m.snapshot, m.purged);
         (m.running_state.is_ok(), m.state, m.current_term, m.current_leader, log)

@@ -1,7 +1,7 @@
-//! The one RocksDB of a replica: column families, limits of memory, and the records of `meta`.
+//! The RocksDB database of a replica: column families, memory limits, and the records of `meta`.
 //!
-//! One database means one write-ahead log, so that what recovery brings back is one prefix of everything written. Nothing here
-//! syncs by itself except `put_meta_synced` and `write_synced`: the log's syncs belong to `writer`.
+//! All column families share one write-ahead log, so recovery always restores a prefix of everything written. Only
+//! `put_meta_synced` and `write_synced` sync their writes. The `writer` thread syncs the Raft log.
 
 use std::io;
 use std::path::Path;
@@ -16,15 +16,15 @@ use serde::de::DeserializeOwned;
 use super::codec;
 use super::fatal::Fatal;
 
-/// Records of the replica itself.
+/// The replica's own records, such as its vote.
 pub(crate) const META: &str = "meta";
 /// The Raft log, by index.
 pub(crate) const LOG: &str = "log";
-/// Rows of the kitchen.
+/// Rows of the kitchen's state.
 pub(crate) const STATE: &str = "state";
-/// Finished orders.
+/// Closed orders, food-safety records and the audit log.
 pub(crate) const ARCHIVE: &str = "archive";
-/// The ring of the last events, by index.
+/// The ring of recent events, by log index.
 pub(crate) const EVENTS: &str = "events";
 
 const FAMILIES: [&str; 5] = [META, LOG, STATE, ARCHIVE, EVENTS];
@@ -43,7 +43,7 @@ pub(crate) mod key {
     pub const LINEAGE: &str = "lineage";
 }
 
-/// A key and its value, as RocksDB hands them out.
+/// A key and its value, as RocksDB returns them.
 pub(crate) type RawRow = (Box<[u8]>, Box<[u8]>);
 
 /// The open database.
@@ -53,7 +53,7 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    /// Opens the database, or creates it if `create`.
+    /// Opens the database. If `create` is set, creates it when it is missing.
     pub fn open(path: &Path, create: bool, fatal: Fatal) -> io::Result<Self> {
         let mut options = database_options();
         options.create_if_missing(create);
@@ -62,38 +62,38 @@ impl Store {
         Ok(Self { db, fatal })
     }
 
-    /// Opens the database for looking at: nothing on disk changes.
+    /// Opens the database read-only. Nothing on disk changes.
     pub fn peek(path: &Path) -> io::Result<Self> {
         let options = database_options();
         let db = DB::open_cf_descriptors_read_only(&options, path, families(), false).map_err(io::Error::other)?;
         Ok(Self { db, fatal: Fatal::default() })
     }
 
-    /// What is whole before the first damage in the write-ahead log, for looking at: nothing on disk changes.
+    /// Opens the database read-only, up to the first damage in the write-ahead log. Nothing on disk changes.
     pub fn peek_before_damage(path: &Path) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors_read_only(&options, path, families(), false).map_err(io::Error::other)?;
         Ok(Self { db, fatal: Fatal::default() })
     }
 
-    /// Opens the database and forgets what lies behind the first damage in the write-ahead log: only after a look.
+    /// Opens the database and drops everything after the first damage in the write-ahead log. First use
+    /// `peek_before_damage` to check what would remain.
     pub fn open_before_damage(path: &Path, fatal: Fatal) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors(&options, path, families()).map_err(io::Error::other)?;
         Ok(Self { db, fatal })
     }
 
-    /// A column family's handle.
     pub fn cf(&self, name: &str) -> &ColumnFamily {
         self.db.cf_handle(name).expect("every column family is opened with the database")
     }
 
-    /// A value of any column family.
+    /// Reads a value from any column family.
     pub fn get(&self, cf: &str, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
         self.failing("read", self.db.get_cf(self.cf(cf), key))
     }
 
-    /// A record of `meta`.
+    /// Reads a record of `meta`.
     pub fn meta<T: DeserializeOwned>(&self, key: &str) -> io::Result<Option<T>> {
         let bytes = self.get(META, key.as_bytes())?;
         let record = bytes.map(|b| codec::decode(&b)).transpose();
@@ -105,31 +105,31 @@ impl Store {
         batch.put_cf(self.cf(META), key, codec::encode(value));
     }
 
-    /// Writes one record of `meta`, and returns once it is on disk.
+    /// Writes one record of `meta`, and waits until it is on disk.
     pub fn put_meta_synced<T: Serialize>(&self, key: &str, value: &T) -> io::Result<()> {
         let mut batch = WriteBatch::default();
         self.put_meta(&mut batch, key, value);
         self.write_synced(batch)
     }
 
-    /// Writes a batch in memory and into the operating system's cache: survives a killed process, not a power cut.
+    /// Writes a batch to memory and to the operating system's cache. The batch survives the death of the process, but not a power failure.
     pub fn write(&self, batch: WriteBatch) -> io::Result<()> {
         self.failing("write", self.db.write(batch))
     }
 
-    /// Writes a batch, and returns once it and all before it are on disk.
+    /// Writes a batch, and waits until it and all earlier writes are on disk.
     pub fn write_synced(&self, batch: WriteBatch) -> io::Result<()> {
         let mut options = WriteOptions::default();
         options.set_sync(true);
         self.failing("synced write", self.db.write_opt(batch, &options))
     }
 
-    /// Returns once all that was written is on disk.
+    /// Waits until all earlier writes are on disk.
     pub fn sync(&self) -> io::Result<()> {
         self.failing("sync", self.db.flush_wal(true))
     }
 
-    /// The rows with `from <= key < to`, in key order.
+    /// Iterates over the rows with `from <= key < to`, in key order.
     pub fn scan(&self, cf: &str, from: Vec<u8>, to: Option<Vec<u8>>) -> impl Iterator<Item = io::Result<RawRow>> + '_ {
         let mut options = ReadOptions::default();
         options.set_iterate_lower_bound(from);
@@ -140,7 +140,7 @@ impl Store {
         rows.map(|row| self.failing("scan", row))
     }
 
-    /// The rows with `key < to`, the last first.
+    /// Iterates over the rows with `key < to`, in reverse key order.
     pub fn scan_back(&self, cf: &str, to: Option<Vec<u8>>) -> impl Iterator<Item = io::Result<RawRow>> + '_ {
         let mut options = ReadOptions::default();
         if let Some(to) = to {
@@ -160,7 +160,7 @@ fn families() -> [ColumnFamilyDescriptor; FAMILIES.len()] {
     FAMILIES.map(|name| ColumnFamilyDescriptor::new(name, family_options(name, &cache)))
 }
 
-/// True if RocksDB opened nothing because bytes are not what was written.
+/// Returns true if RocksDB did not open the database because its content is damaged.
 pub(crate) fn is_damage(error: &io::Error) -> bool {
     let inner = error.get_ref().and_then(|inner| inner.downcast_ref::<rocksdb::Error>());
     inner.is_some_and(|error| error.kind() == rocksdb::ErrorKind::Corruption)
@@ -172,10 +172,10 @@ fn before_damage_options() -> Options {
     options
 }
 
-/// Small on purpose: the kitchen is in memory, RocksDB only has to bring it back.
+/// Returns the database options. The limits are small, because the kitchen is kept in memory, and RocksDB is only needed to restore it.
 fn database_options() -> Options {
     let mut options = Options::default();
-    // The default (PointInTime) opens silently with what precedes a flipped byte, votes and entries behind it forgotten.
+    // The default (PointInTime) silently drops everything after a corrupt byte, including votes and entries.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
     options.set_paranoid_checks(true);
     options.set_db_write_buffer_size(12 << 20);
@@ -194,7 +194,7 @@ fn family_options(name: &str, cache: &Cache) -> Options {
     table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     if name == ARCHIVE {
-        // Every new order asks whether one of its id has ended, and hardly any has: with a filter no block is unpacked for that.
+        // The ID of every new order is looked up here, and is almost never found. The filter makes it unnecessary to decompress a block for this.
         table.set_bloom_filter(10.0, false);
     }
     let mut options = Options::default();
@@ -202,8 +202,8 @@ fn family_options(name: &str, cache: &Cache) -> Options {
     options.set_write_buffer_size(4 << 20);
     options.set_max_write_buffer_number(2);
     options.set_target_file_size_base(16 << 20);
-    // What is not archived is soon overwritten or purged: compressing it costs more than it saves.
-    let lasts = name == ARCHIVE;
-    options.set_compression_type(if lasts { DBCompressionType::Lz4 } else { DBCompressionType::None });
+    // Only the archive is compressed. All other data is soon overwritten or purged, so compressing it costs more than it saves.
+    let is_archive = name == ARCHIVE;
+    options.set_compression_type(if is_archive { DBCompressionType::Lz4 } else { DBCompressionType::None });
     options
 }

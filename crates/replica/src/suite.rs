@@ -1,4 +1,4 @@
-//! openraft's own test suite of storage, over the real RocksDB and snapshot files.
+//! Runs openraft's storage test suite with RocksDB and snapshot files.
 
 use std::thread::JoinHandle;
 
@@ -14,7 +14,7 @@ use super::options::Options;
 use super::state_machine::StateMachine;
 use super::types::{Peer, Types};
 
-/// Makes stores, and keeps their sync threads: RocksDB must be closed before the process ends.
+/// A builder for the stores under test. It keeps the handles of their sync threads, so that each database can be closed before the process ends.
 #[derive(Default)]
 struct Builder(Mutex<Vec<JoinHandle<()>>>);
 
@@ -22,14 +22,14 @@ impl StoreBuilder<Types, LogStore, StateMachine, TempDir> for &Builder {
     async fn build(&self) -> Result<(TempDir, LogStore, StateMachine), StorageError<Types>> {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let options = Options::new("suite", 1, dir.path(), [(1, Peer::default())].into());
-        let opened = open(&options, &Fatal::default()).expect("a new directory opens");
+        let opened = open(&options, &Fatal::default()).expect("a new directory can be opened");
         self.0.lock().push(opened.writer);
         Ok((dir, opened.log, opened.state_machine))
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn openrafts_storage_suite_passes_over_rocksdb() {
+async fn rocksdb_store_passes_openraft_storage_tests() {
     let builder = Builder::default();
     Suite::test_all(&builder).await.expect("the suite passes");
     for writer in builder.0.into_inner() {

@@ -1,6 +1,7 @@
-//! The log's last entries in memory: what was just written is soon sent to followers and applied, and need not be read back for that.
+//! Keeps the newest log entries in memory. Entries are sent to followers and applied soon after they are written, so
+//! they rarely have to be read from disk.
 //!
-//! The database has all of them too. Nothing here is ever missed: who finds an entry not here reads it there.
+//! The database contains all entries. Readers use it for those that are no longer in memory.
 
 use std::collections::VecDeque;
 
@@ -8,23 +9,24 @@ use parking_lot::{Mutex, MutexGuard};
 
 use super::types::LogEntry;
 
-/// How many entries are kept, and how many bytes their records have together, at most.
+/// Maximum number of entries kept in memory.
 const ENTRIES_MAX: usize = 1_024;
+/// Maximum total size of their records, in bytes.
 const BYTES_MAX: usize = 256 << 10;
 
-/// The last entries of the log, without a hole.
+/// The last entries of the log, without gaps.
 #[derive(Default)]
 pub(crate) struct Tail(Mutex<Kept>);
 
 #[derive(Default)]
 struct Kept {
-    /// Each with the length of its record.
+    /// The entries, each with the length of its record.
     entries: VecDeque<(LogEntry, usize)>,
     bytes: usize,
 }
 
 impl Tail {
-    /// These were written, each with the length of its record.
+    /// Adds entries that were just written, each with the length of its record.
     pub fn push(&self, written: Vec<(LogEntry, usize)>) {
         let mut kept = self.kept();
         for (entry, bytes) in written {
@@ -40,7 +42,7 @@ impl Tail {
         }
     }
 
-    /// What lies behind this index was cut off.
+    /// Removes the entries after this index, which have been truncated from the log.
     pub fn truncate_after(&self, index: Option<u64>) {
         let mut kept = self.kept();
         while kept.last() > index {
@@ -49,7 +51,7 @@ impl Tail {
         }
     }
 
-    /// The entries `[from, to)`; None if they are not all here.
+    /// Returns the entries `[from, to)`, or None if some of them are not in memory.
     pub fn read(&self, from: u64, to: u64) -> Option<Vec<LogEntry>> {
         let kept = self.kept();
         let first = kept.entries.front()?.0.log_id.index;
@@ -87,20 +89,20 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_last_is_here_and_what_is_older_is_not() {
+    fn tail_holds_only_newest_entries() {
         let tail = Tail::default();
         assert_eq!(read(&tail, 0, 9), None);
         tail.push(entries(5..=8, 10));
         tail.push(entries(9..=10, 10));
         assert_eq!(read(&tail, 5, 8), Some(vec![5, 6, 7]));
         assert_eq!(read(&tail, 9, 11), Some(vec![9, 10]));
-        assert_eq!(read(&tail, 9, 12), None, "11 is not written yet, or is in the database alone");
-        assert_eq!(read(&tail, 4, 8), None, "4 is in the database alone");
+        assert_eq!(read(&tail, 9, 12), None, "11 is not in memory");
+        assert_eq!(read(&tail, 4, 8), None, "4 is only in the database");
         assert_eq!(read(&tail, 11, 12), None);
     }
 
     #[test]
-    fn what_was_cut_off_is_gone_and_what_replaces_it_is_here() {
+    fn truncated_entries_are_removed_and_can_be_replaced() {
         let tail = Tail::default();
         tail.push(entries(5..=8, 10));
         tail.truncate_after(Some(6));
@@ -109,13 +111,13 @@ mod tests {
         tail.push(entries(7..=7, 10));
         assert_eq!(read(&tail, 5, 8), Some(vec![5, 6, 7]));
         tail.push(entries(20..=21, 10));
-        assert_eq!(read(&tail, 7, 9), None, "there is no hole");
+        assert_eq!(read(&tail, 7, 9), None, "entries before a gap are dropped");
         tail.truncate_after(None);
         assert_eq!(read(&tail, 20, 22), None);
     }
 
     #[test]
-    fn neither_many_entries_nor_large_ones_fill_the_memory() {
+    fn number_and_size_of_entries_are_limited() {
         let tail = Tail::default();
         tail.push(entries(1..=5_000, 10));
         assert_eq!(read(&tail, 5_000 - ENTRIES_MAX as u64, 5_001), None);

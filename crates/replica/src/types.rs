@@ -1,6 +1,6 @@
-//! What openraft is told about us: the log's payload, its answer, and a member's addresses.
+//! Types for openraft: the payload of a log entry, the result of applying it, and the addresses of a member.
 //!
-//! Nothing here does I/O. Used inside `raft/` alone; only `Peer` and `Observed` are shown to other layers.
+//! This module does no I/O. Other layers use only `Peer` and `Observed`.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 use brigade_kitchen::{Entry, Event, Millis, NodeId, Reply};
 
 openraft::declare_raft_types!(
-    /// The types that openraft works with.
+    /// The type configuration for openraft.
     pub(crate) Types:
         D = Proposal,
-        R = Answer,
+        R = ApplyResult,
         NodeId = NodeId,
         Node = Peer,
 );
@@ -25,16 +25,16 @@ pub(crate) type StoredMembership = openraft::alias::StoredMembershipOf<Types>;
 pub(crate) type SnapshotMeta = openraft::alias::SnapshotMetaOf<Types>;
 pub(crate) type RaftMetrics = openraft::RaftMetrics<Types>;
 
-/// Where a member of the cluster is reached.
+/// The addresses of a cluster member.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Peer {
     /// `host:port` of its Raft server, for the other replicas.
     pub peer: String,
-    /// `host:port` (or URL) of its HTTP API, for clients that must be sent to the leader.
+    /// `host:port` (or URL) of its HTTP API, for clients that are redirected to the leader.
     pub api: String,
 }
 
-/// A kitchen entry on its way into the log, to the followers, and into the kitchen: one for all.
+/// A kitchen entry. The log, the replication code and the kitchen share one copy.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Proposal(pub Arc<Entry>);
@@ -45,22 +45,21 @@ impl fmt::Display for Proposal {
     }
 }
 
-/// What applying one log entry gave. `reply` is None for Raft's own entries (blank, membership).
+/// The result of applying one log entry. `reply` is None for Raft's own entries (blank entries and membership changes).
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Answer {
+pub(crate) struct ApplyResult {
     pub reply: Option<Reply>,
     pub observed: Arc<Observed>,
 }
 
-/// One applied entry as observers see it.
+/// An applied entry, as reported to observers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Observed {
-    /// Its log index.
+    /// Log index of the entry.
     pub index: u64,
-    /// The kitchen's replicated time in milliseconds, as the entry carried it.
+    /// The kitchen's replicated time in milliseconds, taken from the entry.
     pub at: Millis,
-    /// Wall clock of the proposer, milliseconds since 1970; for people.
+    /// The proposer's wall-clock time, in milliseconds since 1970. Only for display.
     pub wall: u64,
-    /// The facts that apply returned.
     pub events: Vec<Event>,
 }

@@ -1,4 +1,5 @@
-//! Paths, headers and bodies between replicas: HTTP/1.1, bodies as in `codec`. Used by `network` (client) and `server`.
+//! Paths, headers and bodies of requests between replicas: HTTP/1.1, with bodies encoded by `codec`. Used by `network`
+//! (client) and `server`.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,102 +12,92 @@ pub(crate) const TRANSFER: &str = "/raft/transfer";
 pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
 pub(crate) const READ_INDEX: &str = "/raft/read-index";
 pub(crate) const MAINTENANCE: &str = "/raft/maintenance";
-/// Answered, and then nothing more comes: who asked sees when this process ends.
+/// The response stays open as long as this process is running, so that the caller notices when the process ends.
 pub(crate) const ALIVE: &str = "/raft/alive";
 
-/// The cluster of the sender.
+/// The sender's cluster.
 pub(crate) const CLUSTER_HEADER: &str = "x-brigade-cluster";
-/// The node that the request is meant for: addresses get reused.
+/// The node that the request is meant for. Needed because addresses can be reused.
 pub(crate) const TO_HEADER: &str = "x-brigade-to";
 /// The sender of a request.
 pub(crate) const FROM_HEADER: &str = "x-brigade-from";
-/// The disk id of whoever sends the request, or the answer.
+/// The disk ID of the sender, in requests and responses.
 pub(crate) const DISK_HEADER: &str = "x-brigade-disk";
-/// The edition of the identity file of whoever sends the request, or the answer.
+/// The version number of the sender's identity file, in requests and responses.
 pub(crate) const EDITION_HEADER: &str = "x-brigade-edition";
-/// The highest edition that the sender has seen of the node that the request is meant for.
+/// The highest version number that the sender has seen from the receiver.
 pub(crate) const SEEN_HEADER: &str = "x-brigade-seen";
-/// Which restore the sender's log began with: see `disks`.
+/// The lineage of the sender's log: the ID of the restore that created it (see `disks`).
 pub(crate) const LINEAGE_HEADER: &str = "x-brigade-lineage";
-/// The newest rules that whoever sends the request, or the answer, goes by.
+/// The newest rules version that the sender supports, in requests and responses.
 pub(crate) const RULES_HEADER: &str = "x-brigade-rules";
-/// Who is on the sideline: by an answer, or the request of a candidate, the sender alone; by a leader's request, all whom it knows.
+/// The sidelined nodes. A response lists only its sender. A request lists all nodes that the sender knows to be
+/// sidelined. Servers read this header only in append requests, which come from a leader.
 pub(crate) const SIDELINE_HEADER: &str = "x-brigade-sideline";
-/// The kitchen's time by the leader's clock, in milliseconds; empty while nobody has measured it.
+/// The kitchen's time according to the sender's clock, in milliseconds. Empty if time was not measured without interruption.
 pub(crate) const CLOCK_HEADER: &str = "x-brigade-clock";
-/// The sender's vote beside a snapshot, as JSON.
+/// The sender's vote in JSON, sent with a snapshot.
 pub(crate) const VOTE_HEADER: &str = "x-brigade-vote";
 
-/// The largest body that is no snapshot, in bytes: 256 entries of `COMMAND_BYTES_MAX`, and their envelopes.
+/// Maximum size of a body in bytes, except for snapshots: 256 entries of `COMMAND_BYTES_MAX`, plus their metadata.
 pub(crate) const BODY_BYTES_MAX: usize = 24 << 20;
 
-/// Why a replica refuses to talk. JSON on the wire.
+/// Why a replica rejected a request. Sent as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "refused", rename_all = "kebab-case")]
 pub enum Refused {
     /// The caller belongs to another cluster.
-    #[error("this replica is of cluster {cluster:?}")]
+    #[error("this replica belongs to cluster {cluster:?}")]
     ForeignCluster {
-        /// The cluster here.
+        /// Cluster of the replica that rejected the request.
         cluster: String,
     },
     /// The request was meant for another node.
     #[error("this is node {node}")]
     WrongNode {
-        /// The node here.
+        /// ID of the replica that rejected the request.
         node: NodeId,
     },
-    /// The node shows another disk than it did first: it lost its memory, and must join under a new id.
-    #[error("node {node} comes with another disk than before; let it leave, and join under a new node id")]
-    OtherDisk {
-        /// Which node.
-        node: NodeId,
-    },
-    /// The node promised more before than it knows now: its directory is an old copy.
+    /// The node's disk ID has changed. The node has lost its data, and must join under a new node ID.
     #[error(
-        "the data directory of node {node} is an old copy: it is at edition {edition} of its promises, and its peers saw {seen}. \
-         Let the node leave, empty the directory, and let it join under a new node id (docs/RECOVERY.md)"
+        "the disk ID of node {node} has changed: remove the node from the cluster, and let it join under a new node ID"
+    )]
+    OtherDisk { node: NodeId },
+    /// The data directory of the node is an old copy, which lacks votes or entries that the node had acknowledged.
+    #[error(
+        "the data directory of node {node} is an old copy: its identity file has version {edition}, but its peers have seen version {seen}. \
+         Remove the node from the cluster, empty the directory, and let it join under a new node ID (docs/operate/replicas.md)"
     )]
     OldCopy {
-        /// Which node.
         node: NodeId,
-        /// What it shows now.
+        /// The current version number of the node's identity file.
         edition: u64,
-        /// What it showed before.
+        /// The highest version number that its peers have seen.
         seen: u64,
     },
-    /// One of both was restored from a backup, and the other goes on from before.
+    /// One of the two replicas was restored from a backup, and the other dates from before the restore.
     #[error(
-        "this replica is of lineage {own:?} and the caller of {theirs:?}: one of them was restored from a backup, and the other is from \
-         before. Empty the data directory of the one that is from before (docs/RECOVERY.md)"
+        "this replica has lineage {own:?}, but the caller has {theirs:?}: one of them was restored from a backup, and the other is from \
+         before the restore. Empty the data directory of the older one (docs/operate/replicas.md)"
     )]
     OtherLineage {
-        /// Of the replica that refuses; empty: never restored.
+        /// Lineage of the replica that rejected the request. Empty if its kitchen has never been restored.
         own: String,
-        /// Of the caller.
+        /// Lineage of the caller.
         theirs: String,
     },
     /// The body can't be decoded.
     #[error("the body can't be read: {why}")]
-    BadBody {
-        /// What is wrong.
-        why: String,
-    },
+    BadBody { why: String },
     /// A snapshot is damaged or too large.
-    #[error("the snapshot is refused: {why}")]
-    BadSnapshot {
-        /// What is wrong.
-        why: String,
-    },
-    /// This node does not lead, or no majority confirmed it.
-    #[error("no read index here")]
+    #[error("the snapshot was rejected: {why}")]
+    BadSnapshot { why: String },
+    /// This node does not lead, or no majority confirmed that it does.
+    #[error("this node can't confirm that it leads")]
     NoReadIndex,
-    /// The file of this node's maintenance can't be written.
-    #[error("the file can't be written: {why}")]
-    Unwritten {
-        /// What the system says.
-        why: String,
-    },
+    /// The file that marks this node's maintenance can't be written.
+    #[error("the maintenance file can't be written: {why}")]
+    Unwritten { why: String },
     /// This replica has stopped.
     #[error("this replica has stopped")]
     Stopped,

@@ -1,8 +1,9 @@
-//! The one thread that syncs: it takes everything that waits, syncs the write-ahead log once, and then answers in order.
+//! The thread that syncs the Raft log. It takes all waiting jobs, syncs the write-ahead log once, and then reports the results of the jobs in order.
 //!
-//! It never answers before the sync, never retries one that failed, and never writes log entries: `log_store` has written them
-//! already (so that they can be read and sent to followers while the disk is busy). After a sync it also keeps the identity
-//! file: votes before they are answered, the log floor at most `FLOOR_EVERY` late.
+//! It never reports a result before the sync, and never retries a failed sync. It does not write log entries:
+//! `log_store` has already written them, so that they can be read and sent to followers while the disk is busy. After a
+//! sync, it also updates the identity file. Votes are recorded there before they are confirmed to openraft. The log
+//! floor is recorded at most `FLOOR_EVERY` after the sync.
 
 use std::io;
 use std::sync::Arc;
@@ -17,28 +18,28 @@ use super::identity::{IdentityFile, VoteSeen};
 use super::store::Store;
 use super::types::Types;
 
-/// How old the log floor in the identity file may be while entries are being synced.
+/// Maximum age of the log floor in the identity file while entries are being synced.
 pub(crate) const FLOOR_EVERY: Duration = Duration::from_secs(1);
 
-/// What waits for the disk.
+/// A job waiting for the next sync.
 pub(crate) enum Job {
     /// Entries up to this index have been written.
     Append(u64, IOFlushed<Types>),
     /// A vote has been written.
     Vote(VoteSeen, oneshot::Sender<io::Result<()>>),
-    /// The log is about to be cut after this index: the floor must not stay above it.
+    /// The log is about to be truncated after this index. The floor must not remain above it.
     LowerFloor(Option<u64>, oneshot::Sender<io::Result<()>>),
 }
 
-/// Hands work to the thread.
+/// A handle for submitting jobs to the sync thread.
 #[derive(Clone)]
 pub(crate) struct Writer {
-    // Unbounded on purpose: openraft bounds what it has in flight, and an append must never block its core.
+    // The channel is unbounded on purpose: openraft limits the number of jobs in flight, and an append must never block openraft's core.
     jobs: Sender<Job>,
 }
 
 impl Writer {
-    /// Starts the thread; it ends, with a last sync, when all `Writer`s are gone.
+    /// Starts the thread. Once all `Writer`s have been dropped, the thread syncs one last time and ends.
     pub fn start(store: Arc<Store>, identity: IdentityFile) -> (Self, JoinHandle<()>) {
         let (jobs, waiting) = channel();
         let worker = Worker { store, identity, floor: None, floor_written: Instant::now() };
@@ -47,24 +48,24 @@ impl Writer {
         (Self { jobs }, thread)
     }
 
-    /// Leaves a job for the next group. If the thread is gone, the job's callback is dropped, which openraft takes as an error.
+    /// Adds a job to the next group. If the thread has ended, the job's callback is dropped, which openraft treats as an error.
     pub fn submit(&self, job: Job) {
-        // The thread ends before its senders only by a panic, which is fatal already.
+        // The thread ends before all senders have been dropped only if it panics, which is already fatal.
         let _ = self.jobs.send(job);
     }
 
-    /// Submits a job with an answer and waits for it.
+    /// Submits a job, and waits for its result.
     pub async fn wait(&self, job: impl FnOnce(oneshot::Sender<io::Result<()>>) -> Job) -> io::Result<()> {
-        let (done, answer) = oneshot::channel();
+        let (done, result) = oneshot::channel();
         self.submit(job(done));
-        answer.await.unwrap_or_else(|_| Err(io::Error::other("the sync thread has ended")))
+        result.await.unwrap_or_else(|_| Err(io::Error::other("the sync thread has ended")))
     }
 }
 
 struct Worker {
     store: Arc<Store>,
     identity: IdentityFile,
-    /// The last synced index that the identity file does not know yet.
+    /// The last synced index that is not in the identity file yet.
     floor: Option<u64>,
     floor_written: Instant,
 }
@@ -86,7 +87,7 @@ impl Worker {
         let _ = self.write_floor();
     }
 
-    /// One group: one sync, then every answer in the order in which the jobs came.
+    /// Syncs once, then reports the results of the jobs in the order in which they arrived.
     fn serve(&mut self, group: Vec<Job>) {
         let synced = match self.store.fatal.reason() {
             None => self.store.sync(),
@@ -94,11 +95,11 @@ impl Worker {
         };
         for job in group {
             let result = synced.as_ref().copied().map_err(|e| io::Error::new(e.kind(), e.to_string()));
-            self.answer(job, result);
+            self.complete(job, result);
         }
     }
 
-    fn answer(&mut self, job: Job, synced: io::Result<()>) {
+    fn complete(&mut self, job: Job, synced: io::Result<()>) {
         match job {
             Job::Append(last, done) => {
                 if synced.is_ok() {
@@ -107,7 +108,7 @@ impl Worker {
                 done.io_completed(synced);
             }
             Job::Vote(vote, done) => {
-                let _ = done.send(synced.and_then(|()| self.update_identity(|identity| identity.see_vote(vote))));
+                let _ = done.send(synced.and_then(|()| self.update_identity(|identity| identity.record_vote(vote))));
             }
             Job::LowerFloor(to, done) => {
                 let lowered = synced.and_then(|()| {

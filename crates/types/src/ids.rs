@@ -1,7 +1,7 @@
-//! Names of things: orders, pizzas, devices, nodes, epochs, instructions.
+//! IDs of orders, pizzas, devices, nodes, epochs and instructions.
 //!
-//! Every id that reaches a wire is 1 to 48 characters of `A-Z a-z 0-9 _ . : -`. Nothing here draws an id: callers bring
-//! theirs, and the kitchen derives its own from log indices.
+//! IDs that are visible outside the program consist of 1 to 48 characters from `A-Z a-z 0-9 _ . : -`. This crate never generates
+//! random IDs: callers supply them, and the kitchen derives its own from log indexes.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,20 +9,20 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// The longest id that any wire accepts, in characters.
+/// Maximum length of an ID, in characters.
 pub const ID_LENGTH_MAX: usize = 48;
 
-/// Why a text is no id.
+/// Error for text that is not a valid ID.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is no {what}: use 1 to {ID_LENGTH_MAX} characters of A-Z a-z 0-9 _ . : -")]
 pub struct BadId {
-    /// Which kind of id was expected.
+    /// Expected kind of ID.
     pub what: &'static str,
-    /// The first characters of what came instead.
+    /// First characters of the invalid text.
     pub text: String,
 }
 
-/// True for 1 to 48 characters of `A-Z a-z 0-9 _ . : -`.
+/// Returns true for 1 to 48 characters of `A-Z a-z 0-9 _ . : -`.
 pub fn is_id(text: &str) -> bool {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'.' | b':' | b'-');
     (1..=ID_LENGTH_MAX).contains(&text.len()) && text.bytes().all(allowed)
@@ -32,7 +32,7 @@ fn bad_id(what: &'static str, text: &str) -> BadId {
     BadId { what, text: text.chars().take(ID_LENGTH_MAX + 1).collect() }
 }
 
-/// Declares an id that is a checked text, cheap to clone.
+/// Declares an ID type that contains validated text and is cheap to clone.
 macro_rules! text_id {
     ($(#[$doc:meta])* $name:ident, $what:literal) => {
         $(#[$doc])*
@@ -41,7 +41,7 @@ macro_rules! text_id {
         pub struct $name(Arc<str>);
 
         impl $name {
-            /// The id as text.
+            /// Returns the ID as text.
             pub fn as_str(&self) -> &str {
                 &self.0
             }
@@ -82,27 +82,27 @@ macro_rules! text_id {
 }
 
 text_id!(
-    /// An order, named by the client that placed it.
+    /// ID of an order, chosen by the client that places it.
     OrderId,
     "order id"
 );
 text_id!(
-    /// A robot, oven, camera or person at a tablet.
+    /// ID of a robot, an oven, a camera or a person with a tablet.
     DeviceId,
     "device id"
 );
 text_id!(
-    /// A recipe of the menu.
+    /// ID of a recipe on the menu.
     RecipeId,
     "recipe id"
 );
 text_id!(
-    /// A token of the API, named by who adds it. The token itself is a secret and no id.
+    /// ID of an API token. The ID is public; the token itself is secret.
     TokenId,
     "token id"
 );
 
-/// Declares an id that travels as a text of numbers.
+/// Implements the text conversions for an ID that consists of numbers.
 macro_rules! numbers_as_text {
     ($name:ident) => {
         impl TryFrom<String> for $name {
@@ -126,21 +126,21 @@ macro_rules! numbers_as_text {
     };
 }
 
-/// One pizza: the order's number (the log index that accepted it), the item within the order, and the generation,
-/// which a remake raises by one. Written `17.2.0`. Pizzas sort by arrival.
+/// ID of a pizza, written as `17.2.0`: order number, item within the order, and generation. Each remake increases the generation
+/// by one. Pizza IDs sort by the time at which their orders arrived.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct PizzaId {
-    /// Number of the order: the index of the log entry that accepted it.
+    /// Order number: the index of the log entry that accepted the order.
     pub order: u64,
-    /// Position in the order, from 0.
+    /// Position in the order, starting at 0.
     pub item: u16,
-    /// 0, and one more for every remake.
+    /// Number of times that the item has been remade.
     pub generation: u16,
 }
 
 impl PizzaId {
-    /// The same item, made again.
+    /// Returns the ID of the pizza that replaces this one.
     pub fn remade(self) -> Self {
         Self { generation: self.generation + 1, ..self }
     }
@@ -170,13 +170,14 @@ impl FromStr for PizzaId {
 
 numbers_as_text!(PizzaId);
 
-/// An instruction: the log index of the decision, and a running number within that entry. Written `1042-0`.
+/// ID of an instruction, written as `1042-0`: the index of the log entry that created it, and a sequence number within that
+/// entry.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct InstructionId {
-    /// Index of the log entry that decided it.
+    /// Index of the log entry that created the instruction.
     pub index: u64,
-    /// Running number within that entry.
+    /// Sequence number within that entry.
     pub n: u32,
 }
 
@@ -200,19 +201,20 @@ impl FromStr for InstructionId {
 
 numbers_as_text!(InstructionId);
 
-/// Which tenure speaks: incarnation × 2^40 + index of the log entry that put the node in charge. Only grows, and does not
-/// exist before a majority stored it. Devices refuse a smaller one.
+/// The epoch of a tenure: incarnation × 2^40 + index of the log entry that put the node in charge. Each tenure has a higher epoch
+/// than the previous one. An epoch is used only after a majority of the replicas has stored that log entry. Devices reject
+/// instructions with a lower epoch than the highest one they have seen.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Epoch(pub u64);
 
 impl Epoch {
-    /// The epoch that entry `index` starts within `incarnation`.
+    /// Returns the epoch for a node that takes charge with the log entry `index`.
     pub fn new(incarnation: u32, index: u64) -> Self {
         Self((u64::from(incarnation) << 40) + index)
     }
 
-    /// Which bootstrap or restore of the cluster this epoch belongs to.
+    /// Returns the incarnation, which increases each time the cluster is bootstrapped or restored.
     pub fn incarnation(self) -> u32 {
         (self.0 >> 40) as u32
     }
@@ -230,13 +232,13 @@ impl fmt::Debug for Epoch {
     }
 }
 
-/// A controller replica, by the number that its configuration gives it.
+/// ID of a controller replica: a number set in its configuration.
 pub type NodeId = u64;
 
-/// A gripper, an oven slot or a camera's view: numbered from 0 within its device.
+/// A gripper, an oven slot or a camera view, numbered from 0 within its device.
 pub type Lane = u8;
 
-/// Milliseconds: a span, or a moment of the kitchen's replicated time.
+/// Milliseconds: a duration, or a point in the kitchen's replicated time.
 pub type Millis = u64;
 
 #[cfg(test)]
@@ -244,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_survive_their_text_form() {
+    fn ids_round_trip_through_text() {
         let pizza = PizzaId { order: 17, item: 2, generation: 1 };
         assert_eq!(pizza.to_string().parse(), Ok(pizza));
         let instruction = InstructionId { index: 1042, n: 3 };
@@ -253,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_that_is_no_id_is_refused_with_what_to_do() {
+    fn invalid_ids_are_rejected() {
         for text in ["", "a b", "ä", &"x".repeat(49), "a/b"] {
             let error = text.parse::<OrderId>().unwrap_err();
             assert!(error.to_string().contains("1 to 48 characters"), "{error}");
@@ -264,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn an_epoch_of_a_later_incarnation_is_greater_than_any_index() {
+    fn later_incarnation_has_higher_epochs() {
         assert!(Epoch::new(2, 1) > Epoch::new(1, (1 << 40) - 1));
         assert_eq!(Epoch::new(7, 99).incarnation(), 7);
     }

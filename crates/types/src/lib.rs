@@ -1,4 +1,4 @@
-//! What the kitchen and the device protocol share: ids, vocabulary and the reports of devices.
+//! Types that the kitchen and the device protocol share: IDs, vocabulary and device reports.
 
 pub mod ids;
 pub mod report;

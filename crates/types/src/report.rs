@@ -1,65 +1,66 @@
-//! What a device says about itself, as the kitchen records it. The wire form (`protocol::State`) carries the same words.
+//! Reports from devices, in the form in which the kitchen stores them. Devices send them as `protocol::State`, which uses the
+//! same terms.
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::{Epoch, InstructionId, Lane, Millis, PizzaId};
 
-/// Who may move the device. VDA 5050's operating modes.
+/// Operating mode, which determines who is allowed to control the device. The modes are defined by VDA 5050.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Mode {
-    /// The controller.
+    /// Only the controller.
     Automatic,
-    /// A person helps while the controller goes on.
+    /// The controller, while a person helps.
     Intervened,
-    /// A person alone.
+    /// Only a person.
     Manual,
     /// A technician.
     Service,
-    /// Not ready yet.
+    /// No one yet: the device is starting.
     Startup,
 }
 
-/// How the machine is. PackML's states.
+/// State of the machine, as defined by PackML.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Condition {
-    /// Ready, nothing to do.
+    /// Ready, but has no work.
     Idle,
-    /// At work.
+    /// Working.
     Execute,
-    /// Stopped from inside: an operator or the controller said hold.
+    /// Stopped for an internal reason: an operator or the controller put it on hold.
     Held,
-    /// Stopped from outside: it waits for something.
+    /// Stopped for an external reason: the device is waiting for something.
     Suspended,
-    /// Stopped, needs a reset.
+    /// Stopped until it is reset.
     Stopped,
     /// Stopped by a fault.
     Aborted,
 }
 
-/// How far a task is on the device. It only moves forward.
+/// State of a task on its device. Once a task has ended, its state never changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum TaskState {
-    /// Accepted, not started: a lease or its `after` is missing.
+    /// Accepted but not started: waiting for a lease or for its `after` condition to be met.
     Waiting,
-    /// Under way.
+    /// In progress.
     Running,
-    /// Stopped for a while.
+    /// Interrupted temporarily.
     Paused,
-    /// Done, and good.
+    /// Ended successfully.
     Finished,
-    /// Done, and bad; `code` tells.
+    /// Ended unsuccessfully. `code` contains the reason.
     Failed,
     /// Ended on request.
     Cancelled,
-    /// Never started: `start_within_ms` passed.
+    /// Not started within `start_within_ms`.
     Expired,
 }
 
 impl TaskState {
-    /// True once the task can't change any more.
+    /// Returns true if the task has ended.
     pub fn is_over(self) -> bool {
         match self {
             Self::Waiting | Self::Running | Self::Paused => false,
@@ -68,57 +69,54 @@ impl TaskState {
     }
 }
 
-/// What became of an instruction that changes no task, or that was refused.
+/// Result of an instruction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum CommandResult {
-    /// Obeyed.
+    /// Carried out. If it starts a task, the task has been accepted.
     Done,
-    /// Known already; nothing was done again.
+    /// Already received. It was not carried out again.
     Duplicate,
-    /// For a former life of the device.
+    /// Rejected: it was meant for an earlier boot of the device.
     StaleBoot,
-    /// From a controller that has been replaced.
+    /// Rejected: it came from a controller that is no longer in charge.
     StaleEpoch,
-    /// Not in AUTOMATIC, or held.
+    /// Rejected: the device is not in AUTOMATIC mode, is stopped, or is on hold.
     RejectedMode,
-    /// Its lane is taken, or too much is unacknowledged.
+    /// Rejected: the lane already has a task, the device has too many unacknowledged tasks, or it accepts no tasks at the moment.
     RejectedBusy,
-    /// Unknown op or action.
+    /// Rejected: the operation or action is unknown.
     RejectedUnsupported,
-    /// Bad parameters, or not decodable.
+    /// Rejected: it could not be decoded, or its parameters are invalid.
     RejectedInvalid,
-    /// Something is in the way.
+    /// Rejected: an object is in the way.
     RejectedOccupied,
 }
 
-/// What is physically on one lane.
+/// The object in a lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Content {
-    /// Something, and the device does not know what.
+    /// An object that the device does not recognize.
     Unknown,
-    /// This pizza.
     Pizza(PizzaId),
 }
 
-/// The kitchen's own name of a task: one job on one pizza. Written `17.2.0-load`.
+/// ID of a task, which is one job on one pizza. Written as `17.2.0-load`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct TaskId {
-    /// The pizza.
     pub pizza: PizzaId,
-    /// What is done with it.
     pub job: Job,
 }
 
-/// What is done with a pizza, as the kitchen counts attempts.
+/// A job to be done on a pizza. The kitchen counts the attempts at each job separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Job {
-    /// Make it.
+    /// Prepare it.
     Prep,
-    /// Camera: was the preparation good?
+    /// Inspect the prepared pizza with a camera.
     InspectPrep,
     /// Put it into the oven.
     Load,
@@ -126,7 +124,7 @@ pub enum Job {
     Bake,
     /// Take it out.
     Unload,
-    /// Camera: was it baked well? (Judged in the gripper, so that no window is spent on it.)
+    /// Inspect the baked pizza with a camera. This happens in the gripper, so it does not count towards the window.
     InspectBake,
     /// Put it onto a shelf.
     Shelve,
@@ -134,14 +132,13 @@ pub enum Job {
     Fetch,
     /// Slice and pack it.
     Finish,
-    /// Camera: was it finished well?
+    /// Inspect the finished pizza with a camera.
     InspectFinish,
     /// Throw it away.
     Discard,
 }
 
 impl Job {
-    /// Every job.
     pub const ALL: [Self; 11] = [
         Self::Prep,
         Self::InspectPrep,
@@ -156,7 +153,7 @@ impl Job {
         Self::Discard,
     ];
 
-    /// The name, as in a task id.
+    /// Returns the name, as used in task IDs.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Prep => "prep",
@@ -173,7 +170,7 @@ impl Job {
         }
     }
 
-    /// What a device is told to do for it.
+    /// Returns the action that a device performs for this job.
     pub fn action(self) -> super::Action {
         use super::Action;
         match self {
@@ -226,12 +223,11 @@ impl From<TaskId> for String {
     }
 }
 
-/// One try at a task on one device. A device executes each at most once.
+/// An attempt at a task on one device. A device executes each attempt at most once.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct AttemptId {
-    /// The job on the pizza.
     pub task: TaskId,
-    /// From 1, one more for every physical try.
+    /// Number of the attempt, starting at 1.
     pub number: u32,
 }
 
@@ -247,60 +243,58 @@ impl std::fmt::Debug for AttemptId {
     }
 }
 
-/// A task as its device sees it.
+/// State of a task, as reported by its device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskReport {
-    /// Which attempt.
     pub attempt: AttemptId,
-    /// How far it is.
     pub state: TaskState,
-    /// Why it failed, or a camera's verdict (PASS, FAIL, UNSURE). Empty when there is nothing to say.
+    /// Reason for a failure, or the verdict of a camera (PASS, FAIL, UNSURE). Empty otherwise.
     pub code: String,
-    /// For people.
+    /// Human-readable details.
     pub detail: String,
-    /// The temperature that it was done at, in tenths of a degree Celsius; only once it is over, and only from devices that measure.
+    /// Measured temperature, in tenths of a degree Celsius. Present only if the task has ended and the device measures
+    /// temperatures.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// When it began and ended. None: at the time of the report. Since rules 3.
+    /// How long before the report the task started and ended. If None, the time of the report is used for both. Since rules
+    /// version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ages: Option<Ages>,
 }
 
-/// How long before its report a task began and ended, in milliseconds.
+/// Time that passed between the start or end of a task and the report about it, in milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ages {
-    /// Time since the task began; None before that.
+    /// Time from the start to the report. None if the task has not started.
     pub began_ms: Option<Millis>,
-    /// Time since it ended; None before that.
+    /// Time from the end to the report. None if the task has not ended.
     pub ended_ms: Option<Millis>,
-    /// True: measured by the device. False: the longest time that can have passed, since the device was last heard.
+    /// True if the device measured these times. False if they are upper limits, based on the device's previous message.
     pub is_measured: bool,
 }
 
-/// The device's whole state, cumulative: what is not in here is over and acknowledged.
+/// Complete state of a device. A task that is no longer listed has ended and been acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// Drawn at power-up: 64 bits as 16 hex digits.
+    /// Boot ID, chosen at random at power-up. On the wire, it has 16 hex digits.
     pub boot: u64,
-    /// Grows by one with every change within a boot.
+    /// Revision number. It increases by one with every change until the device reboots.
     pub rev: u64,
-    /// Who may move it.
     pub mode: Mode,
-    /// How it is.
     pub condition: Condition,
-    /// True while an emergency stop is pressed or not reset.
+    /// True from the moment an emergency stop is pressed until it is reset.
     pub estop: bool,
-    /// The highest epoch that it has seen.
+    /// Highest epoch that the device has seen.
     pub fence: Epoch,
-    /// What each lane holds; lanes that are missing are empty.
+    /// Objects in the lanes. A lane that is not listed is empty.
     pub holds: Vec<(Lane, Content)>,
-    /// Active tasks, and finished ones not yet acknowledged.
+    /// Active tasks, and completed tasks that have not been acknowledged yet.
     pub tasks: Vec<TaskReport>,
-    /// What became of the last instructions.
+    /// Results of the latest instructions.
     pub results: Vec<(InstructionId, CommandResult)>,
-    /// Codes of present errors (OVERDUE, OVER_TEMPERATURE, …).
+    /// Codes of the current errors (OVERDUE, OVER_TEMPERATURE, …).
     pub errors: Vec<String>,
-    /// An oven: the pizzas that it names in its OVERDUE errors. Since rules 3.
+    /// Pizzas named in an oven's OVERDUE errors. Since rules version 3.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overdue: Vec<PizzaId>,
 }

@@ -1,34 +1,34 @@
-//! The few words that the kitchen, the device protocol and the API share: kinds of devices, stages, actions, verdicts.
+//! Terms that the kitchen, the device protocol and the API share: kinds of devices, actions and verdicts.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// What a device is. The text form is the one on the wire.
+/// Kind of device. The text form is the name used on the wire.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum DeviceKind {
-    /// B: prepares a pizza and loads it into an oven.
+    /// Before-oven robot: prepares a pizza and loads it into an oven.
     #[serde(rename = "robot.before_oven")]
     BeforeOven,
-    /// A: unloads a pizza from an oven and finishes it.
+    /// After-oven robot: unloads a pizza from an oven and finishes it.
     #[serde(rename = "robot.after_oven")]
     AfterOven,
-    /// Bakes; one lane per slot.
+    /// Bakes pizzas. It has one lane per slot.
     #[serde(rename = "oven")]
     Oven,
-    /// Judges steps.
+    /// Inspects pizzas after preparation, baking and finishing.
     #[serde(rename = "camera")]
     Camera,
-    /// A person at a tablet, who can do what a robot does.
+    /// A person with a tablet, who can do a robot's work.
     #[serde(rename = "human")]
     Human,
 }
 
 impl DeviceKind {
-    /// All kinds, in the order in which a pizza meets them.
+    /// All kinds, in the order in which they usually handle a pizza.
     pub const ALL: [Self; 5] = [Self::BeforeOven, Self::Oven, Self::AfterOven, Self::Camera, Self::Human];
 
-    /// The name on the wire.
+    /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::BeforeOven => "robot.before_oven",
@@ -46,30 +46,30 @@ impl fmt::Display for DeviceKind {
     }
 }
 
-/// What a device can be told to do. The text form is the one on the wire.
+/// An action that a device can perform. The text form is the name used on the wire.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Action {
-    /// B: make the pizza from dough to topping, in the gripper.
+    /// Before-oven robot: prepare the pizza in the gripper, from the dough to the toppings.
     Prep,
-    /// B: put it into an oven slot.
+    /// Before-oven robot: put the pizza into an oven slot.
     Load,
-    /// Oven: bake what is in the slot.
+    /// Oven: bake the pizza in the slot.
     Bake,
-    /// A: take it out of an oven slot.
+    /// After-oven robot: take the pizza out of an oven slot.
     Unload,
-    /// A: slice and pack it.
+    /// After-oven robot: slice and pack the pizza.
     Finish,
-    /// A or B: throw away what is in the gripper or in an oven slot.
+    /// Any robot: throw away the object in the gripper or in an oven slot.
     Discard,
-    /// A: put it onto a shelf.
+    /// After-oven robot: put the pizza onto a shelf.
     Shelve,
-    /// Camera: judge a step.
+    /// Camera: inspect the pizza after a step.
     Inspect,
 }
 
 impl Action {
-    /// The name on the wire.
+    /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Prep => "prep",
@@ -90,14 +90,14 @@ impl fmt::Display for Action {
     }
 }
 
-/// What a camera thinks of a step.
+/// A camera's verdict on a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Verdict {
     /// The step is good.
     Pass,
-    /// The step is bad: the pizza is remade.
+    /// The step is bad. The pizza is remade.
     Fail,
-    /// The camera can't tell: a second look.
+    /// The camera can't tell. A second inspection follows.
     Unsure,
 }

@@ -1,8 +1,8 @@
-//! Completes an OpenAPI description that was made from handlers: what the routes of an API have in common is added here, in one place.
+//! Completes the OpenAPI description that is generated from an API's handlers, by adding the parts that its routes share.
 //!
-//! A handler names its problems in the extension `x-problems`, as in `json!([Kind::NotReady])`; those that any route of its shape may answer
-//! come from the API's conventions. Each status then has the problem document with exactly these types, an example of each, and the headers
-//! that callers see.
+//! A handler lists its own problems in the extension `x-problems`, for example `json!([Kind::NotReady])`. The API's `Conventions` add the
+//! problems that every similar route can return. For each status, the completed description contains a problem document with exactly these
+//! types, an example of each type, and the response headers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,30 +11,30 @@ use utoipa::openapi::{ObjectBuilder, OpenApi, RefOr, Schema, Type};
 
 use super::problem::{ProblemKind, TYPE_PREFIX};
 
-/// What is known of a route from its description.
+/// Properties of a route, taken from its OpenAPI description.
 #[derive(Debug)]
 pub struct Shape {
-    /// Its path, with `{id}` where an id is.
+    /// Path, with `{id}` as the placeholder for an ID.
     pub path: String,
-    /// GET: it changes nothing.
+    /// True if the method is GET.
     pub is_read: bool,
-    /// It takes a body.
+    /// True if the request has a body.
     pub has_body: bool,
-    /// Anybody may ask, without a token.
+    /// True if the route can be used without a token.
     pub is_open: bool,
     parameters: BTreeSet<(String, String)>,
 }
 
-/// A header of answers: its name, whether those of a shape with a status have it, and its OpenAPI header object.
+/// A response header: its name, a function that returns true for the routes and statuses that have it, and its OpenAPI header object.
 pub type Header = (&'static str, fn(&Shape, u16) -> bool, Value);
 
-/// What the routes of one API have in common.
+/// The parts that the routes of an API share.
 pub struct Conventions<K> {
-    /// Problems that any route of this shape may answer.
+    /// Returns the problems that every route of this shape can return.
     pub problems: fn(&Shape) -> Vec<K>,
-    /// Headers of answers.
+    /// Response headers.
     pub headers: Vec<Header>,
-    /// What every request of this shape may come with: OpenAPI parameter objects.
+    /// Returns the parameters that every request of this shape accepts, as OpenAPI parameter objects.
     pub parameters: fn(&Shape) -> Vec<Value>,
 }
 
@@ -51,34 +51,34 @@ impl Shape {
         }
     }
 
-    /// It takes options in its query.
+    /// Returns true if the route has query parameters.
     pub fn has_query(&self) -> bool {
         self.parameters.iter().any(|(place, _)| place == "query")
     }
 
-    /// It takes this parameter: in `path`, `query` or `header`.
+    /// Returns true if the route has this parameter. `place` is `path`, `query` or `header`.
     pub fn takes(&self, place: &str, name: &str) -> bool {
         self.parameters.contains(&(place.to_owned(), name.to_owned()))
     }
 }
 
-/// The description with all that its routes have in common.
+/// Returns the API's description, completed with the shared parts.
 pub fn complete<K: ProblemKind>(description: &OpenApi, conventions: &Conventions<K>) -> Value {
-    let mut description = serde_json::to_value(description).expect("a description is JSON");
+    let mut description = serde_json::to_value(description).expect("every OpenAPI description can be serialized");
     for (path, item) in description["paths"].as_object_mut().into_iter().flatten() {
         for (method, operation) in item.as_object_mut().into_iter().flatten() {
             add_parameters(operation, (conventions.parameters)(&Shape::of(path, method, operation)));
             let shape = Shape::of(path, method, operation);
-            say_what_it_does(operation);
-            take_missing_body(operation);
-            take_missing_parameters(operation);
+            clean_summary(operation);
+            remove_null_from_body(operation);
+            remove_null_from_parameters(operation);
             add_problems(operation, &shape, conventions);
             add_headers(operation, &shape, conventions);
         }
     }
-    say_how_large_numbers_are(&mut description);
-    share_refusals(&mut description);
-    leave_out_the_unnamed_licence(&mut description);
+    correct_unsigned_integers(&mut description);
+    share_problem_responses(&mut description);
+    remove_unnamed_licence(&mut description);
     let components = &mut description["components"];
     components["schemas"]["Problem"] = problem_schema();
     components["examples"] = K::ALL.iter().map(|kind| (kind.spec().1.to_owned(), example(*kind))).collect();
@@ -94,8 +94,9 @@ fn add_parameters(operation: &mut Value, parameters: Vec<Value>) {
     }
 }
 
-/// Handlers' comments begin with method and path, for readers of the code; a description says them anyway.
-fn say_what_it_does(operation: &mut Value) {
+/// Removes the method and path from the start of a summary. Handler comments contain them for readers of the code, but the description
+/// shows them separately.
+fn clean_summary(operation: &mut Value) {
     let Some(summary) = operation["summary"].as_str() else { return };
     let Some((_, said)) = summary.strip_prefix('`').and_then(|rest| rest.split_once("`: ")) else { return };
     let said = said.trim_end_matches('.');
@@ -103,8 +104,8 @@ fn say_what_it_does(operation: &mut Value) {
     operation["summary"] = format!("{}{rest}", first.to_uppercase()).into();
 }
 
-/// A body that may be missing may still not be `null`.
-fn take_missing_body(operation: &mut Value) {
+/// Removes `null` from the schema of an optional body, because the body can be omitted but can't be `null`.
+fn remove_null_from_body(operation: &mut Value) {
     let contents = operation.pointer_mut("/requestBody/content").and_then(Value::as_object_mut);
     for (_, content) in contents.into_iter().flatten() {
         let present = content["schema"]["oneOf"].as_array().and_then(|of| of.iter().find(|s| s["type"] != "null"));
@@ -114,8 +115,8 @@ fn take_missing_body(operation: &mut Value) {
     }
 }
 
-/// A parameter that may be missing may still not be `null`: all of them are text.
-fn take_missing_parameters(operation: &mut Value) {
+/// Removes `null` from the schemas of optional parameters. They can be omitted, but can't be `null`, because all parameters are text.
+fn remove_null_from_parameters(operation: &mut Value) {
     let parameters = operation.pointer_mut("/parameters").and_then(Value::as_array_mut);
     for parameter in parameters.into_iter().flatten() {
         if let Some([present, _]) = parameter["schema"]["type"].as_array().map(Vec::as_slice) {
@@ -139,14 +140,14 @@ fn add_problems<K: ProblemKind>(operation: &mut Value, shape: &Shape, convention
     for kind in possible {
         by_status.entry(kind.spec().0).or_default().push(kind);
     }
-    let responses = operation["responses"].as_object_mut().expect("every handler names its answers");
+    let responses = operation["responses"].as_object_mut().expect("every handler describes its responses");
     for (status, kinds) in by_status {
         let response = responses.entry(status.to_string()).or_insert_with(|| json!({ "description": "" }));
         add_problem_document(response, status, &kinds);
     }
     for (status, response) in responses {
         if response["description"] == "" {
-            response["description"] = if status == "201" { "It is there now." } else { "As asked." }.into();
+            response["description"] = if status == "201" { "Created." } else { "Success." }.into();
         }
     }
 }
@@ -180,8 +181,9 @@ fn add_headers<K>(operation: &mut Value, shape: &Shape, conventions: &Convention
     }
 }
 
-/// What is made of `u64` and `usize` says that it is signed, or nothing of its limit.
-fn say_how_large_numbers_are(schema: &mut Value) {
+/// Corrects the format and the maximum of unsigned integers. The generated schemas for `u64` and `usize` have a signed format or no
+/// maximum.
+fn correct_unsigned_integers(schema: &mut Value) {
     if let Value::Object(members) = schema {
         let is_whole = members.get("type").is_some_and(|t| t == "integer" || t[0] == "integer");
         if is_whole && members.get("minimum") == Some(&json!(0)) && !members.contains_key("maximum") {
@@ -189,14 +191,14 @@ fn say_how_large_numbers_are(schema: &mut Value) {
             let (format, maximum) = if is_32 { ("uint32", u64::from(u32::MAX)) } else { ("uint64", u64::MAX) };
             members.extend([("format".to_owned(), format.into()), ("maximum".to_owned(), maximum.into())]);
         }
-        members.values_mut().for_each(say_how_large_numbers_are);
+        members.values_mut().for_each(correct_unsigned_integers);
     } else if let Value::Array(items) = schema {
-        items.iter_mut().for_each(say_how_large_numbers_are);
+        items.iter_mut().for_each(correct_unsigned_integers);
     }
 }
 
-/// Routes of one shape refuse in the same ways: what is only a problem, and the same at several, is described once.
-fn share_refusals(description: &mut Value) {
+/// Moves responses that contain only problem documents to the shared components, so that identical ones are listed once.
+fn share_problem_responses(description: &mut Value) {
     let mut shared: Map<String, Value> = Map::new();
     for (_, item) in description["paths"].as_object_mut().into_iter().flatten() {
         for (_, operation) in item.as_object_mut().into_iter().flatten() {
@@ -206,7 +208,7 @@ fn share_refusals(description: &mut Value) {
                 let name =
                     [status.as_str()].into_iter().chain(words.keys().map(String::as_str)).collect::<Vec<_>>().join(".");
                 let is_alone = response["content"].as_object().is_some_and(|content| content.len() == 1);
-                // Another one of this name has other headers.
+                // A response with the same name but different headers is not shared.
                 if is_alone && shared.get(&name).is_none_or(|known| known == response) {
                     let reference = json!({ "$ref": format!("#/components/responses/{name}") });
                     shared.insert(name, std::mem::replace(response, reference));
@@ -217,33 +219,34 @@ fn share_refusals(description: &mut Value) {
     description["components"]["responses"] = shared.into();
 }
 
-/// The program names none, and OpenAPI wants a licence to have a name.
-fn leave_out_the_unnamed_licence(description: &mut Value) {
+/// Removes the licence if it has no name, because OpenAPI requires a name.
+fn remove_unnamed_licence(description: &mut Value) {
     if description["info"]["license"]["name"] == "" {
         description["info"].as_object_mut().map(|info| info.remove("license"));
     }
 }
 
-/// The schema of a message of a stream whose `data` is one JSON document, which is a component by this name.
-pub fn stream_message(component: impl AsRef<str>, what_id_is: &str) -> RefOr<Schema> {
+/// Returns the schema of a message in an event stream. Its `data` is a JSON document whose schema is the given component.
+pub fn stream_message(component: impl AsRef<str>, id_description: &str) -> RefOr<Schema> {
     let text = || ObjectBuilder::new().schema_type(Type::String);
-    let data = text().description(Some(format!("The JSON of one `{}`.", component.as_ref())));
+    let data = text().description(Some(format!("One `{}` as JSON.", component.as_ref())));
     let data = data.content_media_type("application/json");
-    let message = ObjectBuilder::new().schema_type(Type::Object).property("id", text().description(Some(what_id_is)));
-    let message = message.property("event", text().description(Some("`message`, or what its name says.")));
+    let message =
+        ObjectBuilder::new().schema_type(Type::Object).property("id", text().description(Some(id_description)));
+    let message = message.property("event", text().description(Some("Type of the message. Default: `message`.")));
     message.property("data", data).into()
 }
 
 fn problem_schema() -> Value {
     json!({
         "type": "object",
-        "description": "A problem document (RFC 9457). Some types have members of their own.",
+        "description": "A problem document (RFC 9457). Some types have additional members.",
         "required": ["type", "title", "status", "detail"],
         "properties": {
-            "type": { "type": "string", "pattern": format!("^{TYPE_PREFIX}[a-z-]+$"), "description": "Stable: programs decide by it." },
-            "title": { "type": "string", "description": "The type, in words." },
-            "status": { "type": "integer", "description": "The answer's HTTP status." },
-            "detail": { "type": "string", "description": "For people: what is wrong, and what to do." },
+            "type": { "type": "string", "pattern": format!("^{TYPE_PREFIX}[a-z-]+$"), "description": "Problem type. It is stable, so programs can rely on it." },
+            "title": { "type": "string", "description": "Title of the problem type." },
+            "status": { "type": "integer", "description": "HTTP status of the response." },
+            "detail": { "type": "string", "description": "Human-readable explanation: the cause, and what to do." },
         },
     })
 }

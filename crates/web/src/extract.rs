@@ -1,6 +1,6 @@
-//! What handlers take from a request: IDs, queries and JSON bodies.
+//! Extracts IDs, query parameters and JSON bodies from requests.
 //!
-//! Unknown fields and options are refused: a misspelt one must not be ignored in silence.
+//! Requests with unknown fields or parameters are rejected, so that misspelt names are not silently ignored.
 
 use std::fmt::Display;
 use std::str::FromStr;
@@ -12,7 +12,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use serde::de::DeserializeOwned;
 
-/// What is wrong with the form of a request. Every API has a problem for each.
+/// An error in the format of a request. Each API maps these errors to its own problem kinds.
 #[derive(Debug, thiserror::Error)]
 pub enum Fault {
     /// An ID in the path is invalid.
@@ -24,24 +24,24 @@ pub enum Fault {
     /// The body is larger than the limit.
     #[error("{0}")]
     TooLarge(String),
-    /// The body is not declared as JSON.
+    /// The request's content type is not JSON.
     #[error("send the header content-type: application/json")]
     NotDeclared,
     /// The body is not JSON.
     #[error("{0}")]
     Malformed(serde_json::Error),
-    /// The body is another JSON value.
+    /// The body is valid JSON, but not an object.
     #[error("the body must be a JSON object")]
     NoObject,
     /// The body has an unknown field.
     #[error("{0}")]
     UnknownField(serde_json::Error),
-    /// A field has another form.
+    /// A field is missing or has an invalid value.
     #[error("{0}")]
     Invalid(serde_json::Error),
 }
 
-/// The path's `{id}`.
+/// Parses the `{id}` in the path.
 pub async fn id<T: FromStr<Err: Display>, S: Send + Sync>(parts: &mut Parts, state: &S) -> Result<T, Fault> {
     let params = RawPathParams::from_request_parts(parts, state).await;
     let params = params.map_err(|e| Fault::BadId(format!("the path is not UTF-8: {e}")))?;
@@ -49,7 +49,7 @@ pub async fn id<T: FromStr<Err: Display>, S: Send + Sync>(parts: &mut Parts, sta
     text.parse().map_err(|e: T::Err| Fault::BadId(e.to_string()))
 }
 
-/// The query string.
+/// Parses the query string.
 pub fn query<T: DeserializeOwned>(uri: &Uri) -> Result<T, Fault> {
     let query = axum::extract::Query::try_from_uri(uri).map_err(|error| {
         let cause = std::error::Error::source(&error).map_or(error.to_string(), ToString::to_string);
@@ -58,24 +58,24 @@ pub fn query<T: DeserializeOwned>(uri: &Uri) -> Result<T, Fault> {
     Ok(query.0)
 }
 
-/// Headers and body of a request.
+/// Reads the headers and the body of a request.
 pub async fn body<S: Send + Sync>(request: Request, state: &S) -> Result<(HeaderMap, Bytes), Fault> {
     let headers = request.headers().clone();
     let bytes = Bytes::from_request(request, state).await.map_err(|e| Fault::TooLarge(e.to_string()))?;
     Ok((headers, bytes))
 }
 
-/// A JSON body that may be missing.
+/// Parses a JSON body. Returns the default value if the body is empty.
 pub fn parse_json_or_default<T: DeserializeOwned + Default>(headers: &HeaderMap, bytes: &[u8]) -> Result<T, Fault> {
     if bytes.iter().all(u8::is_ascii_whitespace) { Ok(T::default()) } else { parse_json(headers, bytes) }
 }
 
-/// A JSON body: declared as JSON, an object, and without unknown fields.
+/// Parses a JSON body. The content type must be JSON, and the body must be an object without unknown fields.
 pub fn parse_json<T: DeserializeOwned>(headers: &HeaderMap, bytes: &[u8]) -> Result<T, Fault> {
     if !is_json(headers) {
         return Err(Fault::NotDeclared);
     }
-    // serde would take fields by position as well, and blame the type of what is no JSON at all.
+    // Checked here, because serde would also accept an array with the fields in order, and would report a type error for invalid JSON.
     if !bytes.trim_ascii_start().starts_with(b"{") {
         return Err(match serde_json::from_slice::<serde::de::IgnoredAny>(bytes) {
             Ok(_) => Fault::NoObject,
@@ -99,20 +99,21 @@ fn is_json(headers: &HeaderMap) -> bool {
     essence == "application/json" || (essence.starts_with("application/") && essence.ends_with("+json"))
 }
 
-/// Where a stream of server-sent events goes on: the header Last-Event-ID. `what` says what such an ID is.
+/// Returns the ID in the `Last-Event-ID` header. The event stream continues after this event. If the ID is invalid, the error message
+/// contains `what`, a description of valid IDs.
 pub fn last_event_id(headers: &HeaderMap, what: &str) -> Result<Option<u64>, Fault> {
     let Some(id) = headers.get("last-event-id") else { return Ok(None) };
     let number = id.to_str().ok().and_then(|id| id.parse().ok());
-    number.map(Some).ok_or_else(|| Fault::BadQuery(format!("last-event-id is the id of an event: {what}")))
+    number.map(Some).ok_or_else(|| Fault::BadQuery(format!("last-event-id must be the ID of a message: {what}")))
 }
 
-/// The size of a page: the one that was asked for, or the usual one.
+/// Returns the requested page size, or `usual` if the request does not specify one.
 pub fn page_limit(asked: Option<usize>, usual: usize, max: usize) -> Result<usize, Fault> {
     let limit = asked.unwrap_or(usual);
-    if (1..=max).contains(&limit) { Ok(limit) } else { Err(Fault::BadQuery(format!("limit is 1 to {max}"))) }
+    if (1..=max).contains(&limit) { Ok(limit) } else { Err(Fault::BadQuery(format!("limit must be 1 to {max}"))) }
 }
 
-/// Makes the extractors of an API. They refuse a request with its `Problem`, which `problems!` made.
+/// Defines the extractors of an API. They reject invalid requests with the `Problem` type that `problems!` defines.
 #[macro_export]
 macro_rules! extractors {
     () => {
@@ -131,7 +132,7 @@ macro_rules! extractors {
             }
         }
 
-        /// The path's `{id}`.
+        /// The `{id}` in the path.
         pub struct Id<T>(pub T);
 
         impl<S: Send + Sync, T: std::str::FromStr<Err: std::fmt::Display>> axum::extract::FromRequestParts<S>
@@ -167,7 +168,7 @@ macro_rules! extractors {
             }
         }
 
-        /// A JSON body that may be missing.
+        /// An optional JSON body.
         pub struct MaybeJson<T>(pub T);
 
         impl<S: Send + Sync, T: serde::de::DeserializeOwned + Default> axum::extract::FromRequest<S> for MaybeJson<T> {

@@ -1,6 +1,7 @@
-//! What every HTTP API of this program shares: the server with its limits, problem documents, strict JSON, and wall times as text.
+//! Shared code for all HTTP APIs in this project: the server with its limits, problem documents, strict JSON parsing, and the formatting of
+//! times.
 //!
-//! It knows no kitchen, no backend, and no problem of either. `http` (a replica) and `backend` use it.
+//! This crate does not depend on the kitchen or the main backend. The controller's `http` module and the backend use it.
 
 mod describe;
 pub mod extract;

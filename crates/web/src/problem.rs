@@ -1,4 +1,4 @@
-//! Problem documents (RFC 9457), and the macro that makes an API's kinds of problems.
+//! Problem documents (RFC 9457), and the macro that defines the problem kinds of an API.
 
 use std::fmt::Debug;
 
@@ -7,36 +7,34 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-/// What every problem type begins with.
+/// Prefix of all problem types.
 pub const TYPE_PREFIX: &str = "urn:brigade:problem:";
 
-/// The kinds of problems of an API, made by `problems!`.
+/// The problem kinds of an API. Implemented by `problems!`.
 pub trait ProblemKind: Copy + Debug + PartialEq + Serialize + 'static {
-    /// Every kind.
+    /// All kinds.
     const ALL: &'static [Self];
 
-    /// HTTP status, last part of the type, and title.
+    /// Returns the HTTP status, the last part of the problem type, and the title.
     fn spec(self) -> (u16, &'static str, &'static str);
 
-    /// When it is answered.
+    /// Returns a description of when the problem occurs.
     fn when(self) -> &'static str;
 }
 
-/// A problem document.
 #[derive(Clone, Debug)]
 pub struct Document<K> {
-    /// Its kind.
     pub kind: K,
-    /// What is wrong with this request, and what to do.
+    /// Human-readable explanation: what is wrong with this request, and what to do.
     pub detail: String,
-    /// Members of its own.
+    /// Additional members of the document.
     pub fields: Map<String, Value>,
-    /// Headers of its own.
+    /// Additional response headers.
     pub headers: HeaderMap,
 }
 
 impl<K: ProblemKind> Document<K> {
-    /// A document without members of its own. A problem with status 503 asks to try again after a second.
+    /// Creates a document without additional members. If the status is 503, a `Retry-After` header asks the client to wait for one second.
     pub fn new(kind: K, detail: String) -> Self {
         let mut headers = HeaderMap::new();
         if kind.spec().0 == 503 {
@@ -54,7 +52,7 @@ impl<K: ProblemKind> IntoResponse for Document<K> {
         for (name, value) in self.fields {
             body[name] = value;
         }
-        let status = StatusCode::from_u16(status).expect("the tables hold statuses");
+        let status = StatusCode::from_u16(status).expect("every problem kind has a valid status code");
         let mut response = (status, self.headers, body.to_string()).into_response();
         let headers = response.headers_mut();
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
@@ -63,12 +61,12 @@ impl<K: ProblemKind> IntoResponse for Document<K> {
     }
 }
 
-/// Makes `Kind`, the kinds of problems that an API has, and `Problem`, the error of its handlers. Each kind has its status, the last part of
-/// its type, its title, and in its comment when it is answered.
+/// Defines `Kind`, the problem kinds of an API, and `Problem`, the error type of its handlers. Each kind has a status, the last part of its
+/// type and a title. Its comment says when the problem occurs, and is part of the OpenAPI description.
 #[macro_export]
 macro_rules! problems {
     ($(#[doc = $when:literal] $name:ident = $status:literal $word:literal $title:literal,)*) => {
-        /// The stable types of problems.
+        /// The problem kinds of this API. Their types are stable.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Kind { $(#[doc = $when] $name,)* }
 
@@ -90,29 +88,29 @@ macro_rules! problems {
             }
         }
 
-        /// One problem document.
+        /// A problem document, used as the error type of handlers.
         #[derive(Clone, Debug)]
         pub struct Problem(Box<$crate::Document<Kind>>);
 
         impl Problem {
-            /// A problem of this kind; `detail` says what to do.
+            /// Creates a problem of this kind. `detail` tells the client what to do.
             pub fn new(kind: Kind, detail: impl std::fmt::Display) -> Self {
                 Self(Box::new($crate::Document::new(kind, detail.to_string())))
             }
 
-            /// Adds a member.
+            /// Adds a member to the document.
             pub fn with(mut self, name: &str, value: impl Into<serde_json::Value>) -> Self {
                 self.0.fields.insert(name.to_owned(), value.into());
                 self
             }
 
-            /// Adds a header.
+            /// Adds a response header.
             pub fn with_header(mut self, name: axum::http::HeaderName, value: impl Into<axum::http::HeaderValue>) -> Self {
                 self.0.headers.insert(name, value.into());
                 self
             }
 
-            /// Asks the caller to try again after so many seconds.
+            /// Asks the client to retry after this many seconds.
             pub fn retry_after(self, seconds: u32) -> Self {
                 self.with_header(axum::http::header::RETRY_AFTER, seconds)
             }

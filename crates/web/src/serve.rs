@@ -1,7 +1,7 @@
-//! The server's outside: connections, and the limits that keep one caller from starving the others.
+//! The HTTP server: accepts connections, and limits them so that no client can block the others.
 //!
-//! hyper is driven by hand, because `axum::serve` sets no timer and then hyper's header timeout does not act. HTTP/1.1 only, with TLS or without:
-//! HTTP/2 is ended by who stands before it.
+//! The server uses hyper directly, because `axum::serve` sets no timer, and hyper's timeout for request headers has no effect without one.
+//! It supports HTTP/1.1, with or without TLS. For HTTP/2, use a reverse proxy.
 
 use std::io;
 use std::net::SocketAddr;
@@ -22,29 +22,29 @@ use tokio_util::task::TaskTracker;
 
 use brigade_net::tls::Acceptor;
 
-/// How long a TLS handshake may take: until it is done, it holds a place for nothing.
+/// Time limit for a TLS handshake. A connection counts towards `connections_max` even before its handshake is complete.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
 
-/// The largest head of a request, in bytes; also how much of a body is read at once.
+/// Maximum size of the request line and headers, in bytes. Also the size of the read buffer for bodies.
 const HEAD_BYTES_MAX: usize = 64 << 10;
 
-/// In a request's extensions: the address of its connection's other end.
+/// Address of the client, stored in the request's extensions.
 #[derive(Clone, Copy, Debug)]
 pub struct Peer(pub SocketAddr);
 
-/// What one server bears.
+/// Limits for a server.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// How long a caller may take to send a request's head; also how long an idle connection stays.
+    /// Time limit for receiving the request headers. Also the time after which an idle connection is closed.
     pub header_read: Duration,
-    /// How many connections are open at once; more wait to be accepted.
+    /// Maximum number of open connections. Further connections wait to be accepted.
     pub connections_max: usize,
-    /// How long open requests may take once the server stops.
+    /// How long open requests may take to finish after `stop` is cancelled.
     pub stop: Duration,
 }
 
 impl Limits {
-    /// For callers that keep few connections, and keep them: other replicas.
+    /// Returns limits for connections from other replicas, which are few and long-lived.
     pub fn for_peers() -> Self {
         Self { header_read: Duration::from_secs(120), stop: Duration::from_secs(1), ..Self::default() }
     }
@@ -56,12 +56,12 @@ impl Default for Limits {
     }
 }
 
-/// Serves the router until `stop`, then lets open requests end.
+/// Serves the router until `stop` is cancelled. Open requests may then take up to `limits.stop` to finish.
 pub async fn serve(listener: TcpListener, router: Router, limits: Limits, stop: CancellationToken) -> io::Result<()> {
     serve_with(listener, router, limits, None, stop).await
 }
 
-/// The same, with TLS where there is an acceptor.
+/// Like `serve`, but with TLS if there is an acceptor.
 pub async fn serve_with(
     listener: TcpListener,
     router: Router,
@@ -91,9 +91,9 @@ pub async fn serve_with(
                     drop(place);
                 });
             }
-            // Out of file descriptors, or the caller is gone: the next one may be luckier.
+            // The process has run out of file descriptors, or the client has already disconnected. Try again after a short pause.
             Err(error) => {
-                tracing::warn!(%error, "A connection was not accepted: {error}");
+                tracing::warn!(%error, "Failed to accept a connection: {error}");
                 sleep(Duration::from_millis(50)).await;
             }
         }
@@ -115,15 +115,15 @@ async fn open(
     limits: Limits,
     stop: CancellationToken,
 ) {
-    // Nagle's delay would cost every answer up to 40 ms.
+    // Nagle's algorithm could delay each response by up to 40 ms.
     if let Err(error) = stream.set_nodelay(true) {
-        tracing::debug!(%error, "TCP_NODELAY is not set: {error}");
+        tracing::debug!(%error, "Failed to set TCP_NODELAY: {error}");
     }
     let Some(acceptor) = acceptor else { return connection(stream, peer, router, limits, stop).await };
     match timeout(HANDSHAKE_LIMIT, acceptor.accept(stream)).await {
         Ok(Ok(stream)) => connection(stream, peer, router, limits, stop).await,
         Ok(Err(error)) => tracing::debug!(%error, "A TLS handshake failed: {error}"),
-        Err(_) => tracing::debug!("A TLS handshake took too long"),
+        Err(_) => tracing::debug!("A TLS handshake timed out"),
     }
 }
 
@@ -141,7 +141,7 @@ async fn connection(
     });
     let mut builder = http1::Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(limits.header_read);
-    // A head that grows without end is refused (431), so that a thousand of them take megabytes and not gigabytes.
+    // Requests with larger headers are rejected with status 431. A thousand of them therefore use megabytes of memory, not gigabytes.
     builder.max_headers(64).max_buf_size(HEAD_BYTES_MAX);
     let connection = builder.serve_connection(TokioIo::new(stream), service);
     tokio::pin!(connection);
@@ -153,6 +153,6 @@ async fn connection(
         }
     };
     if let Err(error) = result {
-        tracing::debug!(%error, "A connection ended early: {error}");
+        tracing::debug!(%error, "A connection ended with an error: {error}");
     }
 }

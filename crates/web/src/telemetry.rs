@@ -1,5 +1,5 @@
-//! Logs to standard error: text for people, or one JSON object a line. Secrets are never fields. And the process' recorder of counters
-//! and durations, rendered for Prometheus.
+//! Logging and metrics for a process. Logs are written to standard error, either as text or as one JSON object per line, and never contain
+//! secrets. Counters and durations are recorded for Prometheus.
 
 use std::io::IsTerminal;
 use std::sync::OnceLock;
@@ -9,13 +9,12 @@ use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::EnvFilter;
 
-/// How a process logs.
+/// Log settings for a process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// `text` or `json`.
     pub format: LogFormat,
-    /// `info`, or a filter such as `brigade=debug,info,openraft=warn`.
+    /// Log level or filter, such as `info` or `brigade=debug,info,openraft=warn`.
     pub filter: String,
 }
 
@@ -25,17 +24,17 @@ impl Default for Options {
     }
 }
 
-/// How log lines look.
+/// Format of log lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 
-/// Starts logging, once per process. `RUST_LOG` goes before the configured filter; a filter that can't be read means `info`.
+/// Starts logging. `RUST_LOG` overrides the configured filter. If the filter is invalid, `info` is used.
 pub fn start(options: &Options) {
     let filter = EnvFilter::try_from_default_env()
         .or_else(|_| EnvFilter::try_new(&options.filter))
@@ -46,41 +45,44 @@ pub fn start(options: &Options) {
         LogFormat::Text => logs.with_target(false).try_init(),
         LogFormat::Json => logs.json().flatten_event(true).try_init(),
     };
-    // A second start in one process (tests) keeps the first.
+    // Tests start logging several times in one process. Only the first call has an effect.
     drop(started);
 }
 
-/// Upper bounds of the histograms, in seconds: from a read in memory to a write that waits for an election.
+/// Upper bounds of the histogram buckets, in seconds. The lowest one is meant for reads from memory, and the highest one for writes that
+/// wait for an election.
 const BUCKETS: [f64; 12] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0];
 
-/// How often samples are put into their buckets where nobody scrapes.
+/// Interval at which recorded samples are moved to their buckets. This limits memory use if nothing scrapes the metrics.
 const UPKEEP: Duration = Duration::from_secs(5);
 
-/// What is recorded, and what it tells. A name tells its type: `_total` is a counter, `_duration_seconds` a histogram, anything else a gauge.
+/// Recorded metrics and their descriptions. The name determines the type: `_total` is a counter, `_duration_seconds` a histogram, and
+/// anything else a gauge.
 const RECORDED: [(&str, &str); 12] = [
     ("brigade_backend_exchanges_total", "Exchanges with kitchens."),
-    ("brigade_backend_http_request_duration_seconds", "Answers of the backend, by kind and route."),
+    ("brigade_backend_http_request_duration_seconds", "Duration of requests to the backend, by kind and route."),
     ("brigade_backend_http_requests_total", "Requests to the backend, by kind, route and status."),
-    ("brigade_backend_orders_moved_total", "Orders that were given to another kitchen."),
-    ("brigade_backend_outcomes_total", "Outcomes that kitchens told, by what was done with them."),
-    ("brigade_backend_polls_failed_total", "Polls of kitchens that brought nothing."),
-    ("brigade_backup_interval_seconds", "How often this replica shall take a copy of the kitchen."),
-    ("brigade_backup_last_success_timestamp_seconds", "When a copy was last taken, in seconds since 1970."),
-    ("brigade_certificate_expiry_timestamp_seconds", "When a certificate ends, in seconds since 1970."),
-    ("brigade_http_request_duration_seconds", "Answers of this replica, by kind and route."),
+    ("brigade_backend_orders_moved_total", "Orders moved to another kitchen."),
+    ("brigade_backend_outcomes_total", "Outcomes reported by kitchens, by result."),
+    ("brigade_backend_polls_failed_total", "Failed polls of kitchens."),
+    ("brigade_backup_interval_seconds", "Configured time between two backups by this replica."),
+    ("brigade_backup_last_success_timestamp_seconds", "Time of the last successful backup, in seconds since 1970."),
+    ("brigade_certificate_expiry_timestamp_seconds", "Time when the certificate expires, in seconds since 1970."),
+    ("brigade_http_request_duration_seconds", "Duration of requests to this replica, by kind and route."),
     ("brigade_http_requests_total", "Requests to this replica, by kind, route and status."),
-    ("brigade_traces_total", "Traces of orders, by whether the collector took them."),
+    ("brigade_traces_total", "Order traces, by result: sent to the collector, or lost."),
 ];
 
 static RECORDER: OnceLock<PrometheusHandle> = OnceLock::new();
 
-/// Starts recording, once per process, and returns what renders it in Prometheus' text form. Must run within tokio.
+/// Starts the recorder, if necessary, and returns a function that renders the metrics in the Prometheus text format. Must be called within
+/// a Tokio runtime.
 pub fn record() -> impl Fn() -> String + Send + Sync + 'static {
     let recorder = RECORDER.get_or_init(|| {
         let builder = PrometheusBuilder::new().set_buckets(&BUCKETS).expect("the buckets are not empty");
         let recorder = builder.build_recorder();
         let handle = recorder.handle();
-        // Another recorder can only be one of the same process' tests: it stays.
+        // This fails only if a test in the same process has already installed a recorder, which then remains in use.
         let _ = metrics::set_global_recorder(recorder);
         RECORDED.into_iter().for_each(describe);
         let upkeep = handle.clone();

@@ -1,4 +1,4 @@
-//! Wall times as RFC 3339 in UTC, for people.
+//! Converts wall-clock times to and from RFC 3339 text in UTC.
 
 use std::num::NonZeroU8;
 
@@ -6,20 +6,21 @@ use time::format_description::well_known::iso8601::{Config, EncodedConfig, TimeP
 use time::format_description::well_known::{Iso8601, Rfc3339};
 use time::{Duration, OffsetDateTime};
 
-/// Milliseconds always have three digits.
+/// A time format that always includes milliseconds, with three digits.
 const MILLISECONDS: EncodedConfig =
     Config::DEFAULT.set_time_precision(TimePrecision::Second { decimal_digits: NonZeroU8::new(3) }).encode();
 
 /// The last millisecond of the year 9999.
 const WALL_MS_MAX: u64 = 253_402_300_799_999;
 
-/// Milliseconds since 1970 as `2026-07-28T12:34:56.789Z`.
+/// Formats milliseconds since 1970, for example as `2026-07-28T12:34:56.789Z`.
 pub fn rfc3339(wall_ms: u64) -> String {
     let time = OffsetDateTime::UNIX_EPOCH + Duration::milliseconds(wall_ms.min(WALL_MS_MAX) as i64);
-    time.format(&Iso8601::<MILLISECONDS>).expect("a time in UTC before the year 10000 has this form")
+    time.format(&Iso8601::<MILLISECONDS>).expect("every time in UTC before the year 10000 can be formatted")
 }
 
-/// Milliseconds since 1970 of `2026-07-28`, `2026-07-28T12:34:56Z` or `2026-07-28T12:34:56.789Z`, from 1970 on. Only UTC, like the answers.
+/// Parses `2026-07-28`, `2026-07-28T12:34:56Z` or `2026-07-28T12:34:56.789Z` into milliseconds since 1970. Returns None for times in other
+/// time zones or before 1970.
 pub fn parse_rfc3339(text: &str) -> Option<u64> {
     let time = if text.contains('T') { text.to_owned() } else { format!("{text}T00:00:00Z") };
     let time = OffsetDateTime::parse(&time, &Rfc3339).ok().filter(|_| time.ends_with('Z'))?;
@@ -31,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn wall_times_are_rfc_3339_in_utc() {
+    fn rfc3339_formats_utc_with_milliseconds() {
         assert_eq!(rfc3339(0), "1970-01-01T00:00:00.000Z");
         assert_eq!(rfc3339(951_782_400_000), "2000-02-29T00:00:00.000Z");
         assert_eq!(rfc3339(1_785_242_096_789), "2026-07-28T12:34:56.789Z");
@@ -39,7 +40,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_again_and_what_is_no_time_is_not() {
+    fn parse_rfc3339_accepts_formatted_times_and_rejects_invalid_text() {
         for ms in [0, 951_782_400_000, 1_785_242_096_789, 4_107_542_400_000, 68_169_600_000] {
             assert_eq!(parse_rfc3339(&rfc3339(ms)), Some(ms));
         }

@@ -1,4 +1,4 @@
-//! The alarm when no replica controls the kitchen. Every command that fails for this reason prints it, and `ctl top` shows it.
+//! Warns that no replica controls the kitchen. Every command that fails for this reason prints the alarm, and `ctl top` shows it.
 
 use std::io::{IsTerminal, stderr};
 use std::time::Duration;
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Session, items, text};
 
-/// How long one replica may take to answer.
+/// Timeout for each request.
 const LIMIT: Duration = Duration::from_secs(2);
 
 /// Prints the alarm if no replica is ready.
@@ -27,7 +27,7 @@ pub async fn raise(session: &Session) {
     eprintln!("{red}{}{plain}", lines(&devices).join("\n"));
 }
 
-/// The alarm, with the ovens that hold something by what a replica last heard (`/v1/devices`).
+/// Returns the alarm's text. It lists the ovens that were not empty according to their last report (`/v1/devices`).
 pub fn lines(devices: &Value) -> [String; 2] {
     let holds_something = |d: &&Value| {
         let lanes = d["lanes"].as_array().into_iter().flatten();
@@ -35,7 +35,7 @@ pub fn lines(devices: &Value) -> [String; 2] {
     };
     let full: Vec<String> = items(devices).iter().filter(holds_something).map(|d| text(d, "/id")).collect();
     let ovens = match full.is_empty() {
-        true => "Look into the ovens.".to_owned(),
+        true => "Check the ovens, and empty them by hand.".to_owned(),
         false => format!("Take the pizzas out of {} by hand.", full.join(", ")),
     };
     ["NOBODY CONTROLS THE KITCHEN. Stop robots at the machine.".to_owned(), ovens]
@@ -48,11 +48,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_alarm_names_the_ovens_that_hold_something() {
+    fn alarm_lists_occupied_ovens() {
         let oven = |id: &str, content: Value| json!({ "id": id, "kind": "oven", "lanes": [{ "lane": 0, "content": content }] });
         let robot = json!({ "id": "robot3", "kind": "robot.after_oven", "lanes": [{ "lane": 0, "content": "7.0.0" }] });
         let devices = json!({ "items": [oven("oven1", json!("8.0.0")), oven("oven2", Value::Null), robot] });
         assert_eq!(lines(&devices)[1], "Take the pizzas out of oven1 by hand.");
-        assert_eq!(lines(&Value::Null)[1], "Look into the ovens.");
+        assert_eq!(lines(&Value::Null)[1], "Check the ovens, and empty them by hand.");
     }
 }

@@ -1,63 +1,63 @@
-//! `brigade ctl audit`: who asked for what, when and why, and what came of it.
+//! `brigade ctl audit`: lists audited requests with their actor, time, reason and outcome.
 
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use serde_json::Value;
 
-use super::orders::segment;
+use super::orders::escape;
 use super::table::table;
 use super::{Failure, Out, Session, items, text};
 
-/// Records per request.
+/// Maximum number of records per request.
 const PAGE: u64 = 500;
-/// Between two looks while following.
-const AGAIN: Duration = Duration::from_secs(1);
+/// Interval between requests with `--follow`.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Which records.
+/// Filters for audit records.
 #[derive(Clone, Debug, Args)]
 pub struct Audit {
-    /// Only of this actor: the name of a token, or that with what was claimed behind its colon.
-    #[arg(long, value_name = "WHO")]
+    /// Show only requests by this actor: a token's name, or a complete value from the ACTOR column, such as "tablet: ann".
+    #[arg(long, value_name = "ACTOR")]
     by: Option<String>,
-    /// Only this action: place_order, hold_device, …
+    /// Show only this action: place_order, hold_device, …
     #[arg(long)]
     action: Option<String>,
-    /// Only about this: orders/table-7, devices/oven1, kitchen, …
+    /// Show only requests for this object: orders/table-7, devices/oven1, kitchen, …
     #[arg(long)]
     object: Option<String>,
-    /// Only with this outcome.
+    /// Show only requests with this outcome.
     #[arg(long, value_enum)]
     outcome: Option<Outcome>,
-    /// Only on this day or later (2026-07-28), or at this time in UTC (2026-07-28T12:34:56Z).
+    /// Start at this UTC date or time: 2026-07-28 or 2026-07-28T12:34:56Z.
     #[arg(long)]
     from: Option<String>,
-    /// Only before this day or time.
+    /// End before this UTC date or time.
     #[arg(long)]
     to: Option<String>,
-    /// How many, the latest; 0 for all.
+    /// Show only this many of the latest records; 0 shows all.
     #[arg(long, default_value_t = 50)]
     limit: u64,
-    /// Go on until interrupted.
+    /// Follow new records until interrupted.
     #[arg(long, short)]
     follow: bool,
 }
 
-/// What came of it.
+/// Outcome of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Outcome {
-    /// It was done
+    /// The change was made
     Done,
-    /// It was so already
+    /// The requested state was already in place
     Unchanged,
-    /// It was about to be tried by the cluster
+    /// A change to the cluster was attempted; if it failed, a second record says so
     Begun,
-    /// The answer was no
+    /// The request was refused
     Refused,
 }
 
 impl Audit {
-    /// The query of all that is asked for but how many.
+    /// Returns the filters as a query string, without the limit.
     fn query(&self) -> String {
         let outcome = self.outcome.and_then(|o| o.to_possible_value()).map(|o| o.get_name().to_owned());
         let named = [
@@ -69,7 +69,7 @@ impl Audit {
             ("to", &self.to),
         ];
         let said = named.into_iter().filter_map(|(name, value)| Some((name, value.as_ref()?)));
-        said.map(|(name, value)| format!("&{name}={}", segment(value))).collect()
+        said.map(|(name, value)| format!("&{name}={}", escape(value))).collect()
     }
 }
 
@@ -88,7 +88,7 @@ pub async fn run(session: &Session, audit: Audit, out: Out<'_>) -> Result<(), Fa
             known = record["number"].as_u64().unwrap_or(known);
         }
         out.flush()?;
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         records = match latest(session, &query, u64::MAX, known).await {
             Err(failure @ Failure::Unreachable { .. }) => {
                 eprintln!("brigade ctl: {failure}");
@@ -100,7 +100,7 @@ pub async fn run(session: &Session, audit: Audit, out: Out<'_>) -> Result<(), Fa
     }
 }
 
-/// At most so many records behind number `known`, the latest first.
+/// Returns at most `limit` records with numbers above `known`, latest first.
 async fn latest(session: &Session, query: &str, limit: u64, known: u64) -> Result<Vec<Value>, Failure> {
     let (mut records, mut cursor) = (Vec::new(), String::new());
     loop {
@@ -120,7 +120,7 @@ async fn latest(session: &Session, query: &str, limit: u64, known: u64) -> Resul
     }
 }
 
-/// One line for each record, as it comes.
+/// Prints a record as one line.
 fn print(session: &Session, out: Out<'_>, record: &Value) -> Result<(), Failure> {
     if session.json {
         return Ok(writeln!(out, "{record}")?);
@@ -129,13 +129,13 @@ fn print(session: &Session, out: Out<'_>, record: &Value) -> Result<(), Failure>
 }
 
 fn list(records: &[Value]) -> String {
-    table(["AT", "ACTOR", "ROLE", "ACTION", "OBJECT", "OUTCOME", "WHAT AND WHY"], records.iter().map(row))
+    table(["TIME", "ACTOR", "ROLE", "ACTION", "OBJECT", "OUTCOME", "DETAILS"], records.iter().map(row))
 }
 
 fn row(record: &Value) -> [String; 7] {
     let said = ["/detail", "/reason", "/refusal"].map(|part| text(record, part));
     let said: Vec<String> = said.into_iter().filter(|part| part != "-" && !part.is_empty()).collect();
-    let role = record["role"].as_str().unwrap_or("nobody's");
+    let role = record["role"].as_str().unwrap_or("none");
     let of = |name: &str| text(record, name);
     [of("/at"), of("/actor"), role.to_owned(), of("/action"), of("/object"), of("/outcome"), said.join("; ")]
 }

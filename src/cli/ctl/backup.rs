@@ -1,4 +1,4 @@
-//! `brigade ctl backup`, `verify` and `restore`: copies of a whole kitchen, and the way back from one.
+//! `brigade ctl backup`, `verify` and `restore`: create, check and restore backups of a whole kitchen.
 
 use std::fs;
 use std::io;
@@ -16,45 +16,48 @@ use crate::node::{self, backups::file_name};
 use crate::raft::backup;
 use crate::web::rfc3339;
 
-/// Where from and where to.
 #[derive(Clone, Debug, Args)]
 pub struct Backup {
-    /// The file; by default KITCHEN-TIME.backup, here.
+    /// Write the backup to this file. [default: KITCHEN-TIME.backup in the current directory]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Copy the data directory of a replica that does not run, on this machine, with all that is in its log. Nothing in it changes.
+    /// Back up a stopped replica from this data directory.
+    ///
+    /// The backup then includes the replica's whole log. The directory is not changed.
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
 }
 
-/// Which file.
 #[derive(Clone, Debug, Args)]
 pub struct Verify {
-    /// The copy.
+    /// Backup file.
     file: PathBuf,
 }
 
-/// What is restored, and where.
 #[derive(Clone, Debug, Args)]
 pub struct Restore {
-    /// The copy.
+    /// Backup file.
     file: PathBuf,
-    /// The configuration of the node with the lowest number (TOML). Its data directory must be empty; the others start with empty ones.
+    /// Use this configuration file (TOML) of the node with the lowest number.
+    ///
+    /// The node's data directory must be empty. The other nodes must also start with empty data directories.
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// The new incarnation; by default the next one. Give a higher one if devices still obey another controller.
+    /// Set the kitchen's new incarnation number. [default: the next number]
+    ///
+    /// Choose a higher number if devices still obey another controller.
     #[arg(long, value_name = "N")]
     incarnation: Option<u32>,
 }
 
-/// Takes a copy, and verifies it before it gets its name.
+/// Creates a backup. The file gets its final name only after verification.
 pub async fn back_up(session: &Session, what: Backup, out: Out<'_>) -> Result<(), Failure> {
     let part = what.out.clone().unwrap_or_else(|| PathBuf::from("kitchen.backup")).with_added_extension("part");
     let file = |why| Failure::File { path: part.clone(), why };
-    // What an earlier try left there is no copy.
+    // Remove the partial file left by an earlier attempt.
     fs::remove_file(&part).or_else(unless_missing).map_err(file)?;
     let notes = match &what.data_dir {
-        Some(dir) => of_directory(dir, &part)?,
+        Some(dir) => back_up_directory(dir, &part)?,
         None => {
             let written = session.client.download("/v1/cluster/backup", || backup::CopyFile::create(&part)).await?;
             written.sync_all().map_err(file)?;
@@ -70,14 +73,14 @@ pub async fn back_up(session: &Session, what: Backup, out: Out<'_>) -> Result<()
     session.print(out, &said, show)
 }
 
-/// Tells what a copy holds.
+/// Verifies a backup and prints its summary.
 pub fn verify(session: &Session, what: &Verify, out: Out<'_>) -> Result<(), Failure> {
     let mut said = json!(backup::verify(&what.file)?);
     said["file"] = json!(what.file);
     session.print(out, &said, show)
 }
 
-/// Fills an empty data directory.
+/// Restores a backup into an empty data directory.
 pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Failure> {
     let config = Config::load(&what.config).map_err(|error| Failure::Node(error.to_string()))?;
     let restored = backup::restore(&what.file, &config.raft_options(), what.incarnation)?;
@@ -88,12 +91,12 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
         let rest = match others.len() {
             0 => String::new(),
             _ => format!(
-                "Empty the data directories of nodes {} (keep what was in them), and start them too.\n",
+                "On nodes {}, move the old data away, so that the data directories are empty. Then start these nodes too.\n",
                 text(said, "/others")
             ),
         };
         format!(
-            "{} holds the kitchen as it was at {} as incarnation {}. Start node {} now.\n{rest}",
+            "{} now contains the kitchen as of {}, as incarnation {}. Start node {} now.\n{rest}",
             config.data_dir.display(),
             rfc3339(restored.copy.wall),
             restored.incarnation,
@@ -102,14 +105,14 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
     })
 }
 
-fn of_directory(dir: &Path, to: &Path) -> Result<Vec<String>, Failure> {
+fn back_up_directory(dir: &Path, to: &Path) -> Result<Vec<String>, Failure> {
     if !dir.join("identity.json").exists() {
         return Err(Failure::Node(format!(
-            "{} is no replica's data directory: it has no identity.json",
+            "{} is not a replica's data directory: identity.json is missing",
             dir.display()
         )));
     }
-    // Whoever runs on it would write meanwhile.
+    // Claim the directory, so that no replica can write to it during the backup. This fails if a replica is using it.
     let _claimed = node::claim(dir).map_err(|error| Failure::Node(error.to_string()))?;
     Ok(backup::of_directory(dir, to)?)
 }
@@ -127,7 +130,7 @@ fn show(said: &Value) -> String {
         ("incarnation", text(said, "/incarnation")),
         ("rules", text(said, "/rules")),
         ("open orders", text(said, "/open_orders")),
-        ("orders that ended", text(said, "/archived_orders")),
+        ("archived orders", text(said, "/archived_orders")),
         ("food-safety records", text(said, "/food_safety_records")),
         ("audit records", text(said, "/audit_records")),
         ("bytes", text(said, "/bytes")),

@@ -1,4 +1,5 @@
-//! Asks one replica, and the next one when it is dead. Never repeats what may have been done and is not safe to repeat.
+//! HTTP client for a kitchen's replicas. If a replica does not respond, the client tries the next one. A request that may already have been
+//! carried out is repeated only if that is safe.
 
 use std::time::Duration;
 
@@ -10,61 +11,60 @@ use crate::tls::Dialer;
 
 use super::failure::Failure;
 
-/// Longer than the longest poll of `events`.
+/// Timeout for a request. Longer than the longest poll by `ctl events`.
 const LIMIT: Duration = Duration::from_secs(40);
 
-/// How long a file may take: a large kitchen over a slow line.
+/// Timeout for a download. It is long, because a large backup may arrive over a slow connection.
 const DOWNLOAD_LIMIT: Duration = Duration::from_secs(4 * 3_600);
 
-/// The most characters of an answer that is no problem document.
-const SAID_MAX: usize = 500;
+/// Maximum number of characters printed from a response that is not a problem document.
+const ERROR_CHARS_MAX: usize = 500;
 
-/// The replicas, and a connection to them.
 pub struct Client {
     urls: Vec<String>,
     http: reqwest::Client,
 }
 
-/// What came of asking one replica.
+/// Outcome of a request to one replica.
 enum Reply {
-    /// It answered.
+    /// The request succeeded. Contains the response.
     Answer(Value),
-    /// It can't answer at the moment, and nothing was done: its problem document.
+    /// The replica can't serve the request at the moment, and has not changed anything. Contains the problem document.
     Problem(Value),
-    /// It could not be reached, so nothing was done.
+    /// The replica could not be reached, so nothing has been changed.
     NotDone(String),
-    /// The answer did not arrive: the request may have been carried out.
+    /// No response arrived, so the request may have been carried out.
     Unknown(String),
 }
 
 impl Client {
-    /// Asks in this order, with these headers.
+    /// Creates a client that tries the URLs in the given order, and sends the given headers.
     pub fn new(urls: Vec<String>, dialer: &Dialer, headers: HeaderMap) -> Self {
         let http = dialer.http().timeout(LIMIT).default_headers(headers);
-        Self { urls, http: http.build().expect("a plain client needs nothing that can fail") }
+        Self { urls, http: http.build().expect("a client with fixed options can always be built") }
     }
 
-    /// Reads.
+    /// Sends a GET request.
     pub async fn get(&self, path: &str) -> Result<Value, Failure> {
         self.request(Method::GET, path, None, None).await
     }
 
-    /// Asks with a body; only PUT and GET are repeated when the outcome is unknown.
+    /// Sends a request with a body. If the outcome is unknown, the request is repeated only if the method is GET or PUT.
     pub async fn send(&self, method: Method, path: &str, body: Value) -> Result<Value, Failure> {
         self.request(method, path, Some(body), None).await
     }
 
-    /// The same for what is new, with the key that names it.
+    /// Like [`Client::send`], with an idempotency key, which becomes the new object's ID.
     pub async fn send_with_key(&self, method: Method, path: &str, body: Value, key: &str) -> Result<Value, Failure> {
         self.request(method, path, Some(body), Some(key)).await
     }
 
-    /// The replicas, in the order in which they are asked.
+    /// Returns the replicas' URLs, in the order in which they are tried.
     pub fn urls(&self) -> &[String] {
         &self.urls
     }
 
-    /// What one replica alone answers, as text; or a sentence why that is nothing.
+    /// Returns one replica's response as text, or the reason why the request failed.
     pub async fn read(&self, url: &str, path: &str, limit: Duration) -> Result<String, String> {
         let request = self.http.get(format!("{url}{path}")).timeout(limit);
         let answer = request.send().await.map_err(|error| cause(&error))?;
@@ -76,13 +76,13 @@ impl Client {
         let problem: Value = serde_json::from_str(&text).unwrap_or_default();
         match (problem["title"].as_str(), problem["detail"].as_str()) {
             (Some(title), detail) => Err(format!("{status}: {title}: {}", detail.unwrap_or_default())),
-            // `/readyz` says what is missing in its own words.
-            (None, _) => Err(format!("{status}: {}", text.chars().take(SAID_MAX).collect::<String>().trim())),
+            // `/readyz` does not return a problem document.
+            (None, _) => Err(format!("{status}: {}", text.chars().take(ERROR_CHARS_MAX).collect::<String>().trim())),
         }
     }
 
-    /// The first replica that answers with a file, which goes to `to` as it comes; or why none did. A file that is cut short is none: the
-    /// next one is asked, and `begin` makes a new beginning.
+    /// Downloads a file from the first replica that responds, and writes it as it arrives. If the transfer fails midway, the client tries
+    /// the next replica, and `begin` creates a new file.
     pub async fn download<W: std::io::Write>(
         &self,
         path: &str,
@@ -132,7 +132,7 @@ impl Client {
         Err(refused.map_or_else(|| Failure::Unreachable { tried: tried.join("\n") }, Failure::refused))
     }
 
-    /// Asks one replica. An error is final: another replica would answer the same.
+    /// Sends a request to one replica. An error is final, because every other replica would return it too.
     async fn ask(
         &self,
         method: &Method,
@@ -170,7 +170,7 @@ impl Client {
     }
 }
 
-/// Outer Err: it can't be written. Inner: it did not come.
+/// Copies a response to `to`. An outer error means that writing failed; an inner error means that the transfer failed.
 async fn receive(
     mut from: reqwest::Response,
     to: &mut impl std::io::Write,
@@ -184,7 +184,7 @@ async fn receive(
     }
 }
 
-/// The innermost cause says most: "Connection refused".
+/// Returns the innermost cause, which is the most specific, for example "Connection refused".
 fn cause(error: &reqwest::Error) -> String {
     let mut cause: &dyn std::error::Error = error;
     while let Some(inner) = cause.source() {

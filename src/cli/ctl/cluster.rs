@@ -1,4 +1,4 @@
-//! `brigade ctl cluster`.
+//! `brigade ctl cluster`: shows and changes the cluster's members.
 
 use std::time::{Duration, Instant};
 
@@ -9,74 +9,78 @@ use serde_json::{Value, json};
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, text};
 
-/// How long a newcomer may take; beyond that the command may be run again.
+/// Time limit for a new replica to catch up. If it is exceeded, the command can be run again.
 const JOIN_LIMIT: Duration = Duration::from_secs(300);
 
-/// What is done with the replicas.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Cluster {
-    /// Members, leader, log, brokers, as the first replica that answers sees them.
+    /// Show members, leader, log and brokers, as seen by one replica.
     #[command(visible_alias = "members")]
     Status,
-    /// Lets a new replica join: it learns, and votes when it has caught up. Waits for that.
+    /// Add a replica, and wait until it can vote.
+    ///
+    /// The replica joins as a learner, and becomes a voter once it has caught up.
     #[command(visible_alias = "add")]
     Join {
-        /// Its number: never one that was used before.
+        /// Give the new replica this number, which was never used before.
         #[arg(long)]
         node: u64,
-        /// host:port where other replicas reach it.
+        /// Set the host:port at which other replicas reach the new replica.
         #[arg(long)]
         peer: String,
-        /// host:port where clients reach it.
+        /// Set the host:port at which clients reach the new replica.
         #[arg(long)]
         node_api: String,
     },
-    /// Takes a replica out of the cluster, for good: its number is not used again.
+    /// Remove a replica permanently; its number can't be used again.
     #[command(visible_alias = "remove")]
     Leave {
-        /// Its number.
+        /// Remove the replica with this number.
         #[arg(long)]
         node: u64,
     },
-    /// Puts a new replica in the place of a dead, wiped or tired one: it learns, and when it has caught up, one change takes the old one's
-    /// vote and gives it to the new one. Waits for that; safe to run again.
+    /// Replace a dead, wiped or failing replica.
+    ///
+    /// The new replica joins as a learner and catches up. It then replaces the old replica as a voter in a single membership change. The
+    /// command waits until this is done. It can safely be run again.
     Replace {
-        /// The number of the one that goes.
+        /// Remove the replica with this number.
         #[arg(long)]
         node: u64,
-        /// The number of the one that comes: never one that was used before.
+        /// Give the new replica this number, which was never used before.
         #[arg(long)]
         with: u64,
-        /// host:port where other replicas reach the new one.
+        /// Set the host:port at which other replicas reach the new replica.
         #[arg(long)]
         peer: String,
-        /// host:port where clients reach the new one.
+        /// Set the host:port at which clients reach the new replica.
         #[arg(long)]
         node_api: String,
     },
-    /// Begins or ends a replica's maintenance: it hands leadership over and is not in charge meanwhile. It goes on voting, and its
-    /// maintenance outlives restarts.
+    /// Start or end a replica's maintenance.
+    ///
+    /// During maintenance, the replica keeps voting, but hands over leadership and never takes charge. Maintenance continues after a
+    /// restart.
     Maintenance {
-        /// Its number.
+        /// Select the replica with this number.
         #[arg(long)]
         node: u64,
-        /// Whether it begins or ends.
+        /// Start (on) or end (off) maintenance.
         switch: Switch,
     },
-    /// Hands leadership over.
+    /// Transfer leadership to another replica.
     Transfer {
-        /// To this node; to the one that has stored most, if it is missing.
+        /// Make the replica with this number the leader. [default: the replica with the most complete log]
         #[arg(long)]
         to: Option<u64>,
     },
 }
 
-/// Begins or ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Switch {
-    /// It begins.
+    /// Start maintenance.
     On,
-    /// It ends.
+    /// End maintenance.
     Off,
 }
 
@@ -88,12 +92,12 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
         }
         Cluster::Join { node, peer, node_api } => {
             let body = json!({ "node": node, "peer": peer, "api": node_api });
-            let answer = until_caught_up(session, "/v1/cluster/join", body, node).await?;
+            let answer = repeat_until_caught_up(session, "/v1/cluster/join", body, node).await?;
             session.print(out, &answer, show)
         }
         Cluster::Replace { node, with, peer, node_api } => {
             let body = json!({ "node": node, "with": with, "peer": peer, "api": node_api });
-            let answer = until_caught_up(session, "/v1/cluster/replace", body, with).await?;
+            let answer = repeat_until_caught_up(session, "/v1/cluster/replace", body, with).await?;
             session.print(out, &answer, show)
         }
         Cluster::Leave { node } => {
@@ -108,43 +112,45 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
         Cluster::Transfer { to } => {
             let body = to.map_or(json!({}), |to| json!({ "to": to }));
             let answer = session.client.send(Method::POST, "/v1/cluster/transfer", body).await?;
-            session.print(out, &answer, |a| format!("node {} leads\n", text(a, "/leader")))
+            session.print(out, &answer, |a| format!("node {} is now the leader\n", text(a, "/leader")))
         }
     }
 }
 
-/// Asks again while the newcomer catches up, while nobody leads, and when the one that was asked died over it: that is safe.
-async fn until_caught_up(session: &Session, path: &str, body: Value, newcomer: u64) -> Result<Value, Failure> {
+/// Repeats the request until the new replica has caught up, despite temporary refusals and missing responses. The request is idempotent.
+async fn repeat_until_caught_up(session: &Session, path: &str, body: Value, new_node: u64) -> Result<Value, Failure> {
     let limit = Instant::now() + JOIN_LIMIT;
-    let mut said = String::new();
+    let mut reported = String::new();
     loop {
-        let waits = match session.client.send(Method::POST, path, body.clone()).await {
-            Err(Failure::Refused(no)) if !MAY_PASS.contains(&&*no.word) => return Err(Failure::Refused(no)),
-            Err(waits @ (Failure::Refused(_) | Failure::Unknown { .. } | Failure::Unreachable { .. })) => waits,
+        let failure = match session.client.send(Method::POST, path, body.clone()).await {
+            Err(Failure::Refused(refused)) if !TEMPORARY.contains(&&*refused.word) => {
+                return Err(Failure::Refused(refused));
+            }
+            Err(failure @ (Failure::Refused(_) | Failure::Unknown { .. } | Failure::Unreachable { .. })) => failure,
             done => return done,
         };
         if Instant::now() > limit {
-            return Err(waits);
+            return Err(failure);
         }
-        if let Some(now) = progress(session, newcomer).await.filter(|now| *now != said) {
+        if let Some(now) = progress(session, new_node).await.filter(|now| *now != reported) {
             eprintln!("brigade ctl: {now}");
-            said = now;
+            reported = now;
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
 
-/// Refusals that a repetition may find gone.
-const MAY_PASS: [&str; 4] = ["catching-up", "no-leader", "no-quorum", "outcome-unknown"];
+/// Refusals after which the request is repeated, because they may be temporary.
+const TEMPORARY: [&str; 4] = ["catching-up", "no-leader", "no-quorum", "outcome-unknown"];
 
-/// How far a newcomer has come, as the leader sees it.
-async fn progress(session: &Session, newcomer: u64) -> Option<String> {
+/// Describes how far the new replica has caught up.
+async fn progress(session: &Session, new_node: u64) -> Option<String> {
     let cluster = session.client.get("/v1/cluster").await.ok()?;
-    let member = cluster["members"].as_array()?.iter().find(|m| m["node"] == newcomer)?;
+    let member = cluster["members"].as_array()?.iter().find(|m| m["node"] == new_node)?;
     let (role, last) = (text(member, "/role"), text(&cluster, "/log/last"));
     Some(match member["stored"].as_u64() {
-        Some(stored) => format!("node {newcomer} is a {role}; it has stored entry {stored} of {last}"),
-        None => format!("node {newcomer} is a {role}; it has stored nothing yet, or a snapshot is on its way"),
+        Some(stored) => format!("node {new_node} is a {role}; it has stored entry {stored} of {last}"),
+        None => format!("node {new_node} is a {role}; it has not stored any entries yet, or is receiving a snapshot"),
     })
 }
 
@@ -161,9 +167,9 @@ fn show(c: &Value) -> String {
         ("term", text(c, "/term")),
         ("rules", text(c, "/rules")),
         ("log", log.join(", ")),
-        ("majority", quorum),
+        ("last quorum", quorum),
         ("in charge", text(c, "/tenure/in_charge")),
-        ("may lose", format!("{} more of the voters", text(c, "/tolerates"))),
+        ("tolerates", format!("the loss of {} more voters", text(c, "/tolerates"))),
     ]);
     let members = c["members"].as_array().map_or(&[][..], Vec::as_slice);
     let role = |m: &Value| match m["sideline"].as_str() {

@@ -1,67 +1,70 @@
-//! `brigade ctl devices`.
+//! `brigade ctl devices`: shows devices and changes their state.
 
 use clap::Subcommand;
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::enrol;
-use super::orders::segment;
+use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
 
-/// What is done with devices.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Devices {
-    /// All devices.
+    /// List all devices.
     List,
-    /// One device with its lanes.
+    /// Show a device and its lanes.
     Show {
-        /// The device.
+        /// Device ID.
         id: String,
     },
-    /// It belongs to this kitchen.
+    /// Adopt a device, so that the kitchen assigns work to it.
     Adopt {
-        /// The device.
+        /// Device ID.
         id: String,
     },
-    /// It finishes what it has and gets nothing more.
+    /// Let a device finish its work, but assign no new work to it.
     Drain {
-        /// The device.
+        /// Device ID.
         id: String,
     },
-    /// It stops where it is.
+    /// Pause a device, but keep its heat on.
     Hold {
-        /// The device.
+        /// Device ID.
         id: String,
     },
-    /// It goes on, after a hold, a drain or maintenance.
+    /// Resume a device after a hold, drain or maintenance.
     Resume {
-        /// The device.
+        /// Device ID.
         id: String,
     },
-    /// A technician has it.
+    /// Mark a device as under maintenance by a technician.
     Maintenance {
-        /// The device.
+        /// Device ID.
         id: String,
     },
-    /// Out of quarantine: it works again after a self-test and one trial task.
+    /// Release a device from quarantine.
+    ///
+    /// The device receives normal work again after a self-test and one trial task.
     Release {
-        /// The device.
+        /// Device ID.
         id: String,
     },
-    /// It is gone for good.
+    /// Retire a device permanently.
     Retire {
-        /// The device.
+        /// Device ID.
         id: String,
     },
-    /// Switch off an oven; its pizzas are discarded and made again
+    /// Switch off an oven, and discard and remake its pizzas.
     HeatOff {
-        /// The oven.
+        /// Device ID of the oven.
         id: String,
     },
-    /// Who may speak at the brokers: draws a device's key, writes its configuration and mosquitto's files. Asks no replica.
+    /// Give a device access to the brokers.
+    ///
+    /// The command creates the device's key and configuration, and mosquitto's files. It does not contact any replica.
     Enrol(enrol::Enrol),
-    /// A device's key is good no longer. Asks no replica.
+    /// Revoke a device's access to the brokers, without contacting a replica.
     Unenrol(enrol::Unenrol),
 }
 
@@ -72,8 +75,8 @@ pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<()
             return session.print(out, &answer, list);
         }
         Devices::Show { id } => {
-            let answer = session.client.get(&format!("/v1/devices/{}", segment(&id))).await?;
-            return session.print(out, &answer, one);
+            let answer = session.client.get(&format!("/v1/devices/{}", escape(&id))).await?;
+            return session.print(out, &answer, describe);
         }
         Devices::Adopt { id } => (id, "adopt"),
         Devices::Drain { id } => (id, "drain"),
@@ -86,9 +89,9 @@ pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<()
         Devices::Enrol(what) => return enrol::enrol(session, &what, out),
         Devices::Unenrol(what) => return enrol::unenrol(session, &what, out),
     };
-    let path = format!("/v1/devices/{}/{word}", segment(&id));
+    let path = format!("/v1/devices/{}/{word}", escape(&id));
     let answer = session.client.send(Method::POST, &path, json!({})).await?;
-    session.print(out, &answer, one)
+    session.print(out, &answer, describe)
 }
 
 fn list(answer: &Value) -> String {
@@ -109,7 +112,7 @@ fn list(answer: &Value) -> String {
     table(["DEVICE", "KIND", "STATE", "ZONE", "HOLDS", "DONE/FAILED", "ERRORS"], items(answer).iter().map(row))
 }
 
-fn one(d: &Value) -> String {
+fn describe(d: &Value) -> String {
     let head = pairs(&[
         ("device", text(d, "/id")),
         ("kind", format!("{} ({}, firmware {})", text(d, "/kind"), text(d, "/model"), text(d, "/firmware"))),
@@ -121,7 +124,7 @@ fn one(d: &Value) -> String {
         ("zone", text(d, "/zone")),
         ("actions", text(d, "/actions")),
         ("errors", text(d, "/errors")),
-        ("failures", format!("{} lately, {} ever", d["failures_recent"], d["failures_total"])),
+        ("failures", format!("{} recently, {} in total", d["failures_recent"], d["failures_total"])),
         ("quarantine", quarantine(d)),
     ]);
     let lanes = d["lanes"].as_array().map_or(&[][..], Vec::as_slice);

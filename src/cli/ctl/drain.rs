@@ -1,4 +1,4 @@
-//! `brigade ctl drain` and `undrain`: the kitchen finishes what it has and takes no more, and takes orders again.
+//! `brigade ctl drain` and `undrain`: stop accepting orders and finish the open ones; accept orders again.
 
 use std::time::Duration;
 
@@ -9,30 +9,31 @@ use serde_json::{Value, json};
 use super::table::pairs;
 use super::{Failure, Out, Session, text};
 
-/// Between two looks at a kitchen that drains.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// Interval between requests with `--wait`.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The kitchen takes no new orders, and finishes what it has.
 #[derive(Clone, Debug, Args)]
 pub struct Drain {
-    /// Come back when nothing is open any more; says meanwhile what is. What a person must decide keeps it waiting.
+    /// Wait until no orders are open, printing the progress.
+    ///
+    /// The command also waits for orders that are held up by an undecided incident.
     #[arg(long)]
     wait: bool,
 }
 
 pub async fn drain(session: &Session, drain: Drain, out: Out<'_>) -> Result<(), Failure> {
     let mut kitchen = session.client.send(Method::POST, "/v1/kitchen/drain", json!({})).await?;
-    let mut said = String::new();
+    let mut reported = String::new();
     while drain.wait && !is_drained(&kitchen) {
         let now = open(&kitchen);
-        if now != said {
+        if now != reported {
             eprintln!("brigade ctl: {now}");
-            said = now;
+            reported = now;
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         kitchen = match session.client.get("/v1/kitchen").await {
             Ok(kitchen) => kitchen,
-            // A failover is no end of the wait.
+            // Keep waiting during a failover.
             Err(Failure::Unreachable { .. } | Failure::Refused(_)) => continue,
             Err(failure) => return Err(failure),
         };
@@ -45,7 +46,7 @@ pub async fn undrain(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     session.print(out, &kitchen, show)
 }
 
-/// Nothing is under way, and nothing is to come.
+/// Returns true if the kitchen is draining and has no open work.
 fn is_drained(kitchen: &Value) -> bool {
     kitchen["draining"] == true && kitchen["open_orders"] == 0 && kitchen["instructions_open"] == 0
 }
@@ -53,14 +54,14 @@ fn is_drained(kitchen: &Value) -> bool {
 fn open(kitchen: &Value) -> String {
     let count = |name: &str| text(kitchen, &format!("/{name}"));
     let (orders, pizzas) = (count("open_orders"), count("open_pizzas"));
-    format!("{orders} orders and {pizzas} pizzas are open, {} questions wait for a person", count("open_incidents"))
+    format!("{orders} orders, {pizzas} pizzas and {} questions are open", count("open_incidents"))
 }
 
 fn show(kitchen: &Value) -> String {
     let drained = match (kitchen["draining"] == true, is_drained(kitchen)) {
-        (true, true) => "nothing is open: it may be switched off".to_owned(),
+        (true, true) => "nothing is open: the kitchen can be switched off".to_owned(),
         (true, false) => open(kitchen),
-        (false, _) => "it takes orders".to_owned(),
+        (false, _) => "no: the kitchen accepts orders".to_owned(),
     };
     pairs(&[("kitchen", text(kitchen, "/kitchen")), ("status", text(kitchen, "/status")), ("drained", drained)])
 }

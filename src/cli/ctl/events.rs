@@ -1,4 +1,4 @@
-//! `brigade ctl events`: polls, so that it goes on at the same place when the replica it listens to dies.
+//! `brigade ctl events`: lists or follows events. It polls, so that if a replica fails, it can continue from the same index at another replica.
 
 use std::time::Duration;
 
@@ -7,28 +7,28 @@ use serde_json::Value;
 
 use super::{Failure, Out, Session, items, text};
 
-/// Which events.
 #[derive(Clone, Debug, Args)]
 pub struct Events {
-    /// Go on until interrupted.
+    /// Follow new events until interrupted.
     #[arg(long, short)]
     follow: bool,
-    /// Only what is behind this log index; 0 for all that is still there. With --follow now, if it is missing.
+    /// Show only events after this log index; 0 shows all stored events. [default: 0, or the latest index with --follow]
     #[arg(long)]
     after: Option<u64>,
 }
 
-/// Entries per poll, and its longest wait in seconds.
+/// Maximum number of entries per poll.
 const PAGE: usize = 500;
+/// Maximum time that a poll waits for new entries, in seconds.
 const WAIT_S: u64 = 20;
-/// Between two tries while no replica answers; an election is shorter.
-const AGAIN: Duration = Duration::from_millis(500);
+/// Interval between attempts while no replica responds. It is longer than an election.
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), Failure> {
     let mut after = match (events.after, events.follow) {
         (Some(after), _) => after,
         (None, false) => 0,
-        (None, true) => now(session).await?,
+        (None, true) => latest_index(session).await?,
     };
     loop {
         let wait = if events.follow { WAIT_S } else { 0 };
@@ -36,10 +36,10 @@ pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), 
         let page = match session.client.get(&path).await {
             Err(failure @ Failure::Unreachable { .. }) if events.follow => {
                 eprintln!("brigade ctl: {failure}");
-                tokio::time::sleep(AGAIN).await;
+                tokio::time::sleep(RETRY_INTERVAL).await;
                 continue;
             }
-            // What is no longer there was not asked for by name: begin with what is.
+            // The events have been deleted. The user gave no index, so continue with the oldest event that is still stored.
             Err(Failure::Refused(refused)) if events.after.is_none() && refused.word == "events-gone" => {
                 after = refused.problem["floor"].as_u64().unwrap_or(after + 1);
                 continue;
@@ -57,13 +57,13 @@ pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), 
     }
 }
 
-/// The index up to which everything has happened.
-async fn now(session: &Session) -> Result<u64, Failure> {
+/// Returns the index of the latest event.
+async fn latest_index(session: &Session) -> Result<u64, Failure> {
     let page = session.client.get("/v1/events?wait=0").await?;
     Ok(page["next"].as_u64().unwrap_or(0))
 }
 
-/// One line for each fact; with --json one for each entry.
+/// Prints one line for each event or, with `--json`, one line for each entry.
 fn print(session: &Session, out: Out<'_>, entry: &Value) -> Result<(), Failure> {
     if session.json {
         return Ok(writeln!(out, "{entry}")?);

@@ -1,31 +1,30 @@
-//! `brigade ctl quote` and `brigade ctl explain`: questions that change nothing.
+//! `brigade ctl quote` and `brigade ctl explain`: estimate when an order would be ready, and explain the kitchen's decisions. Neither
+//! changes anything.
 
 use clap::Args;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::orders::segment;
+use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
 
-/// Which order.
 #[derive(Clone, Debug, Args)]
 pub struct Quote {
-    /// A recipe; once for each pizza.
+    /// Include a pizza for each of these recipe IDs.
     #[arg(long = "recipe", required = true, num_args = 1..)]
     recipes: Vec<String>,
-    /// Higher goes first.
+    /// Set the priority, from -128 to 127; higher numbers go first.
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
     priority: i8,
-    /// Ready within so many seconds.
+    /// Check whether the order can be ready within this many seconds. [default: the setting promise_ms]
     #[arg(long)]
     within_s: Option<u64>,
 }
 
-/// What is to be explained.
 #[derive(Clone, Debug, Args)]
 pub struct Explain {
-    /// A device, or a pizza as in 17.0.0; every device if it is missing.
+    /// Device ID, or pizza ID such as 17.0.0. [default: all devices]
     id: Option<String>,
 }
 
@@ -37,8 +36,8 @@ pub async fn quote(session: &Session, quote: Quote, out: Out<'_>) -> Result<(), 
     let answer = session.client.send(Method::POST, "/v1/quotes", body).await?;
     session.print(out, &answer, |q| {
         pairs(&[
-            ("half of such orders", format!("ready in {} ({})", span(q, "/ready_in_p50_ms"), text(q, "/ready_at_p50"))),
-            ("95 of 100", format!("ready in {} ({})", span(q, "/ready_in_p95_ms"), text(q, "/ready_at_p95"))),
+            ("median", format!("ready in {} ({})", span(q, "/ready_in_p50_ms"), text(q, "/ready_at_p50"))),
+            ("95th percentile", format!("ready in {} ({})", span(q, "/ready_in_p95_ms"), text(q, "/ready_at_p95"))),
             ("pizzas ahead", text(q, "/pizzas_ahead")),
             ("promise", format!("{}{}", span(q, "/promise_ms"), if q["in_time"] == true { "" } else { ": too short" })),
         ])
@@ -65,13 +64,13 @@ pub async fn run(session: &Session, explain: Explain, out: Out<'_>) -> Result<()
     }
     session.print(out, &json!({ "items": all }), |answer| {
         let row = |w: &Value| [text(w, "/id"), text(w, "/reason"), span(w, "/changes_in_ms"), text(w, "/text")];
-        table(["ID", "REASON", "CHANGES IN", "WHY"], items(answer).iter().map(row))
+        table(["ID", "REASON", "CHANGES IN", "EXPLANATION"], items(answer).iter().map(row))
     })
 }
 
 fn path(id: &str) -> String {
     let is_pizza = id.split('.').count() == 3 && id.split('.').all(|part| part.parse::<u64>().is_ok());
-    format!("/v1/{}/{}/explanation", if is_pizza { "pizzas" } else { "devices" }, segment(id))
+    format!("/v1/{}/{}/explanation", if is_pizza { "pizzas" } else { "devices" }, escape(id))
 }
 
 #[cfg(test)]
@@ -79,7 +78,7 @@ mod tests {
     use super::path;
 
     #[test]
-    fn pizzas_are_told_from_devices_by_their_ids() {
+    fn path_distinguishes_pizza_ids_from_device_ids() {
         assert_eq!(path("17.0.2"), "/v1/pizzas/17.0.2/explanation");
         assert_eq!(path("oven.1"), "/v1/devices/oven.1/explanation");
         assert_eq!(path("../x"), "/v1/devices/..%2Fx/explanation");

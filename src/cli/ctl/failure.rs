@@ -1,4 +1,4 @@
-//! Why a command did not do what it should. Each text ends in what to do.
+//! Errors from `brigade ctl`. If the user can solve the problem, the message ends with the next step.
 
 use std::io;
 use std::path::PathBuf;
@@ -7,89 +7,75 @@ use serde_json::Value;
 
 use crate::tls;
 
-/// A command that failed.
+/// Reason why a command failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
-    /// A replica said no.
+    /// A replica refused the request.
     #[error("{0}")]
     Refused(Box<Refused>),
-    /// It may have been done, or not.
-    #[error("the answer of {url} did not come ({why}): it may have been done, or not. Look before you try again")]
+    /// No response arrived, so the request may have been carried out.
+    #[error("{url} did not respond ({why}): the request may have been carried out. Check this before you repeat it")]
     Unknown {
-        /// Who was asked.
+        /// URL of the replica.
         url: String,
-        /// What the connection says.
+        /// Connection error.
         why: String,
     },
-    /// A decision is on record with its reason.
-    #[error("a decision is on record: say why with --reason WHY")]
+    /// The command needs a reason for the audit log.
+    #[error("this command requires a reason for the audit log: add --reason TEXT")]
     NoReason,
-    /// Nobody answered.
-    #[error("no replica answered:\n{tried}\nIs one running there? Name others with --api URL or BRIGADE_API=URL,URL")]
+    /// No replica responded.
+    #[error(
+        "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL"
+    )]
     Unreachable {
         /// One line for each URL.
         tried: String,
     },
-    /// Something answered that is no API of this program.
-    #[error("{url} answered {status}, and not as this program's API does: is the URL right?")]
-    Foreign {
-        /// Who was asked.
-        url: String,
-        /// The HTTP status.
-        status: u16,
-    },
-    /// The authority that should be trusted can't be used.
-    #[error("{0}. Name it with --ca FILE or BRIGADE_CA")]
+    /// The URL belongs to a server without this program's API.
+    #[error("{url} returned {status}, but it is not a replica's API: check the URL")]
+    Foreign { url: String, status: u16 },
+    /// The CA certificate can't be used.
+    #[error("{0}. Set the CA certificate with --ca FILE or BRIGADE_CA")]
     Authority(#[from] tls::Error),
     /// The token can't be read.
     #[error("the token in {} can't be used: {why}", .path.display())]
-    TokenFile {
-        /// Where it should be.
-        path: PathBuf,
-        /// Why not.
-        why: String,
-    },
-    /// A food-safety record is not as it was written.
-    #[error("{file}: {why}. It is not what the kitchen wrote: export it again, and compare", file = file.display())]
+    TokenFile { path: PathBuf, why: String },
+    /// An exported food-safety file failed verification.
+    #[error("{file}: {why}. Export the records again, and compare the files", file = file.display())]
     Chain {
-        /// The file.
         file: PathBuf,
-        /// What is wrong, and where.
+        /// Description of the error, with its line number.
         why: String,
     },
-    /// A copy of a kitchen can't be taken, trusted or restored.
+    /// A backup can't be created, verified or restored.
     #[error("{0}")]
     Copy(#[from] crate::raft::backup::Error),
     /// A node's configuration or directory can't be used.
     #[error("{0}")]
     Node(String),
-    /// There is no screen to fill.
+    /// `top` needs a terminal.
     #[error(
-        "top fills a terminal, and standard input and output are none. Hint: brigade ctl top --once prints one screen, --once --json what it is made of"
+        "top needs a terminal as standard input and output. Hint: to print a single screen, use --once; to print its data, use --once --json"
     )]
     NoTerminal,
-    /// Nobody can be enrolled so.
+    /// The device can't be enrolled.
     #[error("{0}")]
     Enrol(String),
-    /// A file that was named can't be used.
+    /// A file can't be used.
     #[error("{path}: {why}", path = path.display())]
-    File {
-        /// Which.
-        path: PathBuf,
-        /// What the system says.
-        why: io::Error,
-    },
+    File { path: PathBuf, why: io::Error },
     /// The output can't be written.
     #[error("the output can't be written: {0}")]
     Output(#[from] io::Error),
 }
 
-/// A problem document as it came.
+/// Problem document for a refused request.
 #[derive(Clone, Debug)]
 pub struct Refused {
-    /// The last part of its type.
+    /// Last part of the document's `type`.
     pub word: String,
-    /// All of it.
+    /// The whole document.
     pub problem: Value,
 }
 
@@ -102,18 +88,18 @@ impl std::fmt::Display for Refused {
 }
 
 impl Failure {
-    /// From a problem document.
+    /// Creates a refusal from a problem document.
     pub(super) fn refused(problem: Value) -> Self {
         let word = problem["type"].as_str().and_then(|t| t.rsplit(':').next()).unwrap_or_default().to_owned();
         Self::Refused(Box::new(Refused { word, problem }))
     }
 
-    /// True if a replica answered that it has no leader or no majority.
-    pub fn says_nobody_controls(&self) -> bool {
+    /// Returns true if a replica reported that it has no leader or no majority.
+    pub fn reports_no_leader(&self) -> bool {
         matches!(self, Self::Refused(refused) if matches!(refused.word.as_str(), "no-quorum" | "no-leader"))
     }
 
-    /// 1, or 3 if nobody was reached. 2 is clap's.
+    /// Returns the exit code: 2 for a missing reason (as for other invalid arguments), 3 if no replica was reached, and 1 otherwise.
     pub fn exit_code(&self) -> u8 {
         match self {
             Self::NoReason => 2,
@@ -141,9 +127,11 @@ fn hint(word: &str) -> Option<&'static str> {
         "unknown-device" => Some("brigade ctl devices list"),
         "unknown-incident" => Some("brigade ctl incidents list"),
         "unauthenticated" => Some(
-            "name a token: BRIGADE_TOKEN=… or --token-file FILE. A new kitchen's first one is in the file admin-token of the data directory of the node whose log says so",
+            "set a token with BRIGADE_TOKEN=… or --token-file FILE. A new kitchen's first token is in the file admin-token in one node's data directory; that node's log contains the path",
         ),
-        "forbidden" => Some("brigade ctl tokens list shows the roles, as an admin; docs/ACCESS.md what they allow"),
+        "forbidden" => Some(
+            "an admin can list all tokens and their roles with brigade ctl tokens list; docs/operate/access.md explains the roles",
+        ),
         "unknown-token" => Some("brigade ctl tokens list"),
         "last-admin" => Some("brigade ctl tokens add --role admin --name NAME"),
         "no-quorum" | "no-leader" | "quorum-at-risk" | "nobody-else" => {

@@ -1,4 +1,4 @@
-//! `brigade ctl incidents`.
+//! `brigade ctl incidents`: lists and decides incidents.
 
 use clap::Subcommand;
 use reqwest::Method;
@@ -7,22 +7,21 @@ use serde_json::{Value, json};
 use super::table::table;
 use super::{Failure, Out, Session, items, span, text};
 
-/// What is done with incidents.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Incidents {
-    /// Questions that wait for an answer.
+    /// List incidents waiting for a decision.
     List {
-        /// Those that have one too.
+        /// Include decided incidents.
         #[arg(long)]
         all: bool,
     },
-    /// Answers a question.
+    /// Decide an incident.
     Decide {
-        /// The incident's number.
+        /// Number of the incident.
         id: u64,
-        /// pizza-gone, on-device, lane-clear, good, bad, retry, give-up or resolved.
+        /// Decision: pizza-gone, on-device, lane-clear, good, bad, retry, give-up or resolved.
         decision: String,
-        /// For on-device: where, as robot1/0.
+        /// Set the pizza's place, such as robot1/0, for the decision on-device.
         #[arg(long, value_parser = place, value_name = "DEVICE/LANE")]
         place: Option<Value>,
     },
@@ -30,7 +29,7 @@ pub enum Incidents {
 
 fn place(text: &str) -> Result<Value, String> {
     let parts = text.rsplit_once('/').and_then(|(device, lane)| Some((device, lane.parse::<u8>().ok()?)));
-    let (device, lane) = parts.ok_or_else(|| "name a lane of a device, as robot1/0".to_owned())?;
+    let (device, lane) = parts.ok_or_else(|| "give a device and its lane, such as robot1/0".to_owned())?;
     Ok(json!({ "device": device, "lane": lane }))
 }
 
@@ -63,5 +62,5 @@ fn list(incidents: &[Value]) -> String {
         };
         [text(i, "/id"), span(i, "/raised_ago_ms"), answer, span(i, "/decides_itself_in_ms"), text(i, "/question")]
     };
-    table(["NO", "AGE", "ANSWER", "BY ITSELF IN", "QUESTION"], incidents.iter().map(row))
+    table(["ID", "AGE", "DECISION", "AUTOMATIC IN", "QUESTION"], incidents.iter().map(row))
 }

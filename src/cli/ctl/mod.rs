@@ -1,7 +1,10 @@
-//! `brigade ctl`: the operator's command line over the HTTP API of any replica. Tables for people, `--json` for scripts.
+//! `brigade ctl`: the operator's command line for the HTTP API of any replica. It prints tables for people, and JSON for scripts
+//! (`--json`).
 //!
-//! It knows the API and nothing of the kitchen's inside. It asks the next replica when one is dead. Exit codes: 0 done, 1 refused
-//! or failed, 2 wrong usage (clap), 3 no replica could be reached.
+//! It uses only the API, except in commands that work on local files: backups, enrolment and verification. If a replica does not respond,
+//! the command tries the next one.
+//!
+//! Exit codes: 0 success, 1 refused or failed, 2 invalid arguments (clap), 3 no replica reachable.
 
 mod alarm;
 mod audit;
@@ -40,88 +43,93 @@ use client::Client;
 pub use failure::{Failure, Refused};
 use said::Said;
 
-/// Where output goes.
 type Out<'a> = &'a mut (dyn Write + Send);
 
-/// What an operator asks for.
+/// Arguments of `brigade ctl`.
 #[derive(Clone, Debug, Args)]
 pub struct Command {
-    /// URL of a replica's API; repeat it for several. [env: BRIGADE_API, separated by commas] [default: http://127.0.0.1:7400]
+    /// Connect to the replica at this URL; repeatable. [env: BRIGADE_API, separated by commas] [default: http://127.0.0.1:7400]
     #[arg(long = "api", value_name = "URL", global = true)]
     pub api: Vec<String>,
-    /// Who signs the replicas' certificates (PEM), for https. [env: BRIGADE_CA] [default: whom this machine trusts]
+    /// Trust this CA certificate (PEM) for https. [env: BRIGADE_CA] [default: system trust store]
     #[arg(long, value_name = "FILE", global = true)]
     pub ca: Option<PathBuf>,
-    /// A file that holds the token to come with. [env: BRIGADE_TOKEN, the token itself]
+    /// Read the API token from this file. [env: BRIGADE_TOKEN contains the token itself]
     #[arg(long, value_name = "FILE", global = true)]
     pub token_file: Option<PathBuf>,
     /// Print JSON instead of tables.
     #[arg(long, global = true)]
     pub json: bool,
-    /// Who asks, and why.
+    /// Actor and reason for the audit log.
     #[command(flatten)]
     pub said: Said,
-    /// What to do.
+    /// Subcommand to run.
     #[command(subcommand)]
-    pub what: What,
+    pub action: Action,
 }
 
-/// The verbs.
+/// Subcommands of `brigade ctl`.
 #[derive(Clone, Debug, Subcommand)]
-pub enum What {
-    /// How the kitchen is: status, capacity, load, who is in charge.
+pub enum Action {
+    /// Show the kitchen's status, capacity and load, and the node in charge.
     Status,
-    /// The kitchen takes no new orders, and finishes what it has.
+    /// Stop accepting new orders, and finish the open ones.
     Drain(drain::Drain),
-    /// The kitchen takes orders again.
+    /// Accept orders again.
     Undrain,
-    /// Orders: list, show, place, cancel, collect, remake.
+    /// Manage orders: list, show, place, cancel, collect, remake.
     #[command(subcommand)]
     Orders(orders::Orders),
-    /// When an order would be ready; nothing is ordered.
+    /// Estimate when an order would be ready, without placing it.
     Quote(explain::Quote),
-    /// Why a device does what it does, or nothing; what a pizza waits for.
+    /// Explain what a device is doing, or why a pizza is waiting.
     Explain(explain::Explain),
-    /// Devices: list, show, adopt, drain, hold, resume, maintenance, release, retire; enrol, unenrol.
+    /// Show and control devices, and give them access to the brokers.
     #[command(subcommand)]
     Devices(devices::Devices),
-    /// The menu: list, show, put.
+    /// Manage the menu: list, show, put.
     #[command(subcommand)]
     Recipes(recipes::Recipes),
-    /// The site's settings: show, put.
+    /// Manage the site's settings: show, put.
     #[command(subcommand)]
     Settings(recipes::Settings),
-    /// Questions that a person must answer: list, decide.
+    /// List or decide incidents, which need a person's decision.
     #[command(subcommand)]
     Incidents(incidents::Incidents),
-    /// The record of every pizza that ended, for those who inspect kitchens: export, verify.
+    /// Export or verify the food-safety records for inspectors.
     #[command(subcommand)]
     FoodSafety(food_safety::FoodSafety),
-    /// What happened, and what happens.
+    /// List past events or follow new ones.
     Events(events::Events),
-    /// The replicas: status, join, leave, replace, maintenance, transfer.
+    /// Manage the replicas: status, join, leave, replace, maintenance, transfer.
     #[command(subcommand)]
     Cluster(cluster::Cluster),
-    /// A copy of the whole kitchen in one file, from a replica that runs, or from the directory of one that does not.
+    /// Back up the whole kitchen to one file.
+    ///
+    /// The backup is read from a running replica or, with --data-dir, from a stopped one.
     Backup(backup::Backup),
-    /// Whether a copy is whole and what it holds. Asks no replica.
+    /// Check a backup and summarize its contents, without contacting a replica.
     Verify(backup::Verify),
-    /// Makes a kitchen of a copy, on the node with the lowest number. Asks no replica.
+    /// Restore a kitchen from a backup.
+    ///
+    /// Run this command on the node with the lowest number. It does not contact any replica.
     Restore(backup::Restore),
-    /// Until when the certificates of each replica are good.
+    /// Show when each replica's certificates expire.
     Certs,
-    /// Who may use the API: list, add, revoke.
+    /// Manage API tokens: list, add, revoke.
     #[command(subcommand)]
     Tokens(tokens::Tokens),
-    /// Who asked for what, when and why, and what came of it.
+    /// List audited requests with their actor, time, reason and outcome.
     Audit(audit::Audit),
-    /// One archive with what each replica says, for whoever shall find out what happened; without secrets.
+    /// Collect diagnostics from all replicas into one archive, with secrets removed.
     DebugBundle(bundle::DebugBundle),
-    /// The kitchen on this terminal, live: the line, orders, replicas, questions. q ends it, ? shows the keys.
+    /// Show devices, orders, replicas and incidents live in the terminal.
+    ///
+    /// Press q to quit, or ? for a list of keys.
     Top(top::Top),
 }
 
-/// Runs the command on standard output; says on standard error why it could not.
+/// Runs the command and prints its output. Prints failures to standard error.
 pub async fn run(command: Command) -> ExitCode {
     match execute(command, &mut io::stdout()).await {
         Ok(()) => ExitCode::SUCCESS,
@@ -132,7 +140,7 @@ pub async fn run(command: Command) -> ExitCode {
     }
 }
 
-/// Runs the command, and writes its answer to `out`. Who reads no further (`| head`) is no failure.
+/// Runs the command and writes its output to `out`. A closed pipe (`| head`) is not an error.
 pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
     let env = std::env::var("BRIGADE_API").ok();
     let urls = urls(&command.api, env.as_deref());
@@ -142,30 +150,30 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
     headers.extend(command.said.headers());
     let client = Client::new(urls.clone(), &dialer(&urls, ca.as_deref())?, headers);
     let session = Session { client, ca, token, json: command.json, said: command.said };
-    let done = match command.what {
-        What::Status => status::run(&session, out).await,
-        What::Drain(drain) => drain::drain(&session, drain, out).await,
-        What::Undrain => drain::undrain(&session, out).await,
-        What::Orders(orders) => orders::run(&session, orders, out).await,
-        What::Quote(quote) => explain::quote(&session, quote, out).await,
-        What::Explain(explain) => explain::run(&session, explain, out).await,
-        What::Devices(devices) => devices::run(&session, devices, out).await,
-        What::Recipes(recipes) => recipes::run(&session, recipes, out).await,
-        What::Settings(settings) => recipes::settings(&session, settings, out).await,
-        What::Incidents(incidents) => incidents::run(&session, incidents, out).await,
-        What::FoodSafety(what) => food_safety::run(&session, what, out).await,
-        What::Events(events) => events::run(&session, events, out).await,
-        What::Cluster(cluster) => cluster::run(&session, cluster, out).await,
-        What::Backup(what) => backup::back_up(&session, what, out).await,
-        What::Verify(what) => backup::verify(&session, &what, out),
-        What::Restore(what) => backup::restore(&session, &what, out),
-        What::Certs => certs::run(&session, out).await,
-        What::Tokens(tokens) => tokens::run(&session, tokens, out).await,
-        What::Audit(audit) => audit::run(&session, audit, out).await,
-        What::DebugBundle(what) => bundle::run(&session, &what, out).await,
-        What::Top(top) => top::run(&session, &top, out).await,
+    let done = match command.action {
+        Action::Status => status::run(&session, out).await,
+        Action::Drain(drain) => drain::drain(&session, drain, out).await,
+        Action::Undrain => drain::undrain(&session, out).await,
+        Action::Orders(orders) => orders::run(&session, orders, out).await,
+        Action::Quote(quote) => explain::quote(&session, quote, out).await,
+        Action::Explain(explain) => explain::run(&session, explain, out).await,
+        Action::Devices(devices) => devices::run(&session, devices, out).await,
+        Action::Recipes(recipes) => recipes::run(&session, recipes, out).await,
+        Action::Settings(settings) => recipes::settings(&session, settings, out).await,
+        Action::Incidents(incidents) => incidents::run(&session, incidents, out).await,
+        Action::FoodSafety(action) => food_safety::run(&session, action, out).await,
+        Action::Events(events) => events::run(&session, events, out).await,
+        Action::Cluster(cluster) => cluster::run(&session, cluster, out).await,
+        Action::Backup(action) => backup::back_up(&session, action, out).await,
+        Action::Verify(action) => backup::verify(&session, &action, out),
+        Action::Restore(action) => backup::restore(&session, &action, out),
+        Action::Certs => certs::run(&session, out).await,
+        Action::Tokens(tokens) => tokens::run(&session, tokens, out).await,
+        Action::Audit(audit) => audit::run(&session, audit, out).await,
+        Action::DebugBundle(action) => bundle::run(&session, &action, out).await,
+        Action::Top(top) => top::run(&session, &top, out).await,
     };
-    if done.as_ref().is_err_and(Failure::says_nobody_controls) {
+    if done.as_ref().is_err_and(Failure::reports_no_leader) {
         alarm::raise(&session).await;
     }
     match done {
@@ -174,19 +182,19 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
     }
 }
 
-/// What every verb needs.
+/// Context that every subcommand needs.
 struct Session {
     client: Client,
-    /// Who signs the kitchen's certificates, where that was said.
+    /// The kitchen's CA certificate, if given.
     ca: Option<PathBuf>,
-    /// What it comes with.
+    /// Bearer token sent with each request.
     token: Option<String>,
     json: bool,
     said: Said,
 }
 
 impl Session {
-    /// The answer as JSON, or as `text` shows it.
+    /// Prints the response as JSON with `--json`, and otherwise formats it with `text`.
     fn print(&self, out: Out<'_>, answer: &Value, text: impl FnOnce(&Value) -> String) -> Result<(), Failure> {
         let text = if self.json { format!("{answer:#}\n") } else { text(answer) };
         Ok(out.write_all(text.as_bytes())?)
@@ -209,7 +217,7 @@ fn with_scheme(url: &str) -> String {
     if url.contains("://") { url.to_owned() } else { format!("http://{url}") }
 }
 
-/// A member of an answer as people read it; a dash where there is none.
+/// Formats a member of a response, or returns `-` if it is missing or empty.
 fn text(value: &Value, pointer: &str) -> String {
     match value.pointer(pointer) {
         None | Some(Value::Null) => "-".to_owned(),
@@ -221,7 +229,7 @@ fn text(value: &Value, pointer: &str) -> String {
     }
 }
 
-/// A span of milliseconds as people read it: `4m 05s`, `-12s`.
+/// Formats a duration given in milliseconds, for example as `4m 05s` or `-12s`.
 fn span(value: &Value, pointer: &str) -> String {
     let Some(ms) = value.pointer(pointer).and_then(Value::as_i64) else { return "-".to_owned() };
     let (sign, s) = (if ms < 0 { "-" } else { "" }, ms.unsigned_abs() / 1_000);
@@ -250,13 +258,13 @@ mod tests {
     }
 
     #[test]
-    fn the_command_line_is_free_of_contradictions() {
+    fn command_line_definition_is_valid() {
         use clap::CommandFactory;
         Program::command().debug_assert();
     }
 
     #[test]
-    fn several_replicas_can_be_named_before_and_behind_the_verb() {
+    fn urls_come_from_arguments_then_environment_then_default() {
         let program = Program::parse_from(["ctl", "--api", "a:1,http://b:2/", "orders", "list", "--api", "c:3"]);
         assert!(urls(&program.ctl.api, None).contains(&"http://c:3".to_owned()));
         assert_eq!(urls(&["a:1,http://b:2/".to_owned()], None), ["http://a:1", "http://b:2"]);
@@ -265,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_are_shown_as_people_say_them() {
+    fn span_formats_seconds_minutes_and_hours() {
         let at = |ms: i64| span(&json!({ "ms": ms }), "/ms");
         assert_eq!((at(12_345), at(245_000), at(-7_500_000)), ("12s".into(), "4m 05s".into(), "-2h 05m".into()));
         assert_eq!(span(&json!({}), "/ms"), "-");

@@ -1,4 +1,4 @@
-//! `brigade ctl orders`.
+//! `brigade ctl orders`: shows, places and changes orders.
 
 use clap::Subcommand;
 use reqwest::Method;
@@ -7,54 +7,55 @@ use serde_json::{Value, json};
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
 
-/// What is done with orders.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Orders {
-    /// The latest orders.
+    /// List the latest orders.
     List {
-        /// open, ended, all, accepted, in_progress, ready, collected, cancelled, failed or returned.
+        /// Show only orders with this status.
+        ///
+        /// Use open, ended, all, accepted, in_progress, ready, collected, cancelled, failed or returned.
         #[arg(long, default_value = "open")]
         status: String,
-        /// How many; 1 to 500.
+        /// Show at most this many orders, from 1 to 500.
         #[arg(long, default_value_t = 50)]
         limit: u32,
-        /// Where the last page ended.
+        /// Continue from the cursor printed by the previous page.
         #[arg(long)]
         cursor: Option<u64>,
     },
-    /// One order with its pizzas and what was tried.
+    /// Show an order with its pizzas and attempts.
     Show {
-        /// The order.
+        /// Order ID.
         id: String,
     },
-    /// Orders pizzas.
+    /// Place an order.
     Place {
-        /// A recipe; once for each pizza.
+        /// Include a pizza for each of these recipe IDs.
         #[arg(long = "recipe", required = true, num_args = 1..)]
         recipes: Vec<String>,
-        /// The order's id: repeating the command with it orders nothing twice. Drawn at random if it is missing.
+        /// Set the order ID, so that repeating the command is safe. [default: random]
         #[arg(long)]
         id: Option<String>,
-        /// Higher goes first.
+        /// Set the priority, from -128 to 127; higher numbers go first.
         #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
         priority: i8,
-        /// Ready within so many seconds.
+        /// Promise that the order will be ready within this many seconds. [default: the setting promise_ms]
         #[arg(long)]
         within_s: Option<u64>,
     },
-    /// Takes an order back.
+    /// Cancel an order.
     Cancel {
-        /// The order.
+        /// Order ID.
         id: String,
     },
-    /// The order was handed out.
+    /// Mark an order as handed out.
     Collect {
-        /// The order.
+        /// Order ID.
         id: String,
     },
-    /// A pizza is bad: it is thrown away and made again.
+    /// Discard a bad pizza and make it again.
     Remake {
-        /// The pizza, as `orders show` names it: 17.2.0.
+        /// Pizza ID, as shown by `orders show`, such as 17.2.0.
         pizza: String,
     },
 }
@@ -63,7 +64,7 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
     match orders {
         Orders::List { status, limit, cursor } => {
             let cursor = cursor.map_or(String::new(), |c| format!("&cursor={c}"));
-            let path = format!("/v1/orders?status={}&limit={limit}{cursor}", segment(&status));
+            let path = format!("/v1/orders?status={}&limit={limit}{cursor}", escape(&status));
             let page = session.client.get(&path).await?;
             session.print(out, &page, list)
         }
@@ -75,24 +76,24 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
                 body["promise_ms"] = s.saturating_mul(1_000).into();
             }
             let order = session.client.send(Method::PUT, &path(&id), body).await?;
-            session.print(out, &order, one)
+            session.print(out, &order, describe)
         }
         Orders::Cancel { id } => {
             let path = format!("{}/cancellation", path(&id));
             let order = session.client.send(Method::POST, &path, json!({})).await?;
-            session.print(out, &order, one)
+            session.print(out, &order, describe)
         }
         Orders::Collect { id } => {
             let path = format!("{}/collection", path(&id));
             let order = session.client.send(Method::POST, &path, json!({})).await?;
-            session.print(out, &order, one)
+            session.print(out, &order, describe)
         }
         Orders::Remake { pizza } => {
             let (actor, reason) = (session.said.actor(), &session.said.reason);
             if reason.trim().is_empty() {
                 return Err(Failure::NoReason);
             }
-            let path = format!("/v1/pizzas/{}/remake", segment(&pizza));
+            let path = format!("/v1/pizzas/{}/remake", escape(&pizza));
             let body = json!({ "reason": reason, "actor": actor });
             let remade = session.client.send(Method::POST, &path, body).await?;
             session.print(out, &remade, |pizza| pizzas(std::slice::from_ref(pizza)))
@@ -104,7 +105,7 @@ async fn show(session: &Session, id: &str, out: Out<'_>) -> Result<(), Failure> 
     let mut order = session.client.get(&path(id)).await?;
     order["history"] = session.client.get(&format!("{}/history", path(id))).await?;
     session.print(out, &order, |order| {
-        format!("{}\n{}\n{}", one(order), pizzas(list_of(order)), attempts(&order["history"]))
+        format!("{}\n{}\n{}", describe(order), pizzas(pizzas_of(order)), attempts(&order["history"]))
     })
 }
 
@@ -116,12 +117,12 @@ fn list(page: &Value) -> String {
     };
     let rows = table(["ORDER", "NUMBER", "STATUS", "PIZZAS", "PLACED", "DUE/ENDED"], items(page).iter().map(row));
     match page["next"].as_str() {
-        Some(next) => format!("{rows}more: --cursor {next}\n"),
+        Some(next) => format!("{rows}Next page: --cursor {next}\n"),
         None => rows,
     }
 }
 
-fn one(o: &Value) -> String {
+fn describe(o: &Value) -> String {
     let status = format!("{} ({})", text(o, "/status"), text(o, "/classic_status"));
     pairs(&[
         ("order", text(o, "/id")),
@@ -135,7 +136,7 @@ fn one(o: &Value) -> String {
     ])
 }
 
-fn list_of(order: &Value) -> &[Value] {
+fn pizzas_of(order: &Value) -> &[Value] {
     order["pizzas"].as_array().map_or(&[][..], Vec::as_slice)
 }
 
@@ -148,7 +149,7 @@ fn pizzas(all: &[Value]) -> String {
 }
 
 fn attempts(history: &Value) -> String {
-    let rows = list_of(history).iter().flat_map(|p| {
+    let rows = pizzas_of(history).iter().flat_map(|p| {
         let tried = p["attempts"].as_array().map_or(&[][..], Vec::as_slice);
         tried.iter().map(|a| {
             let job = format!("{}#{}", text(a, "/job"), text(a, "/number"));
@@ -160,11 +161,11 @@ fn attempts(history: &Value) -> String {
 }
 
 fn path(id: &str) -> String {
-    format!("/v1/orders/{}", segment(id))
+    format!("/v1/orders/{}", escape(id))
 }
 
-/// A text as one segment of a path: an operator's typing error must not become another route.
-pub fn segment(text: &str) -> String {
+/// Escapes text as one segment of a URL path, so that a typo can't select another route.
+pub fn escape(text: &str) -> String {
     let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'.' | b':' | b'-');
     text.bytes().map(|b| if plain(b) { char::from(b).to_string() } else { format!("%{b:02X}") }).collect()
 }

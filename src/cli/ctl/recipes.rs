@@ -1,5 +1,5 @@
-//! `brigade ctl recipes` and `brigade ctl settings`: what the kitchen cooks, and how. Both are replaced whole: what `--json` shows is
-//! what `put` takes.
+//! `brigade ctl recipes` and `brigade ctl settings`: show and replace the menu's recipes and the site's settings. `put` reads a complete
+//! JSON document, as printed with `--json`.
 
 use std::path::{Path, PathBuf};
 
@@ -7,37 +7,35 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::Value;
 
-use super::orders::segment;
+use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
 
-/// What is done with the menu.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Recipes {
-    /// The menu.
+    /// List the recipes on the menu.
     List,
-    /// One recipe.
+    /// Show a recipe.
     Show {
-        /// Its id.
+        /// Recipe ID.
         id: String,
     },
-    /// Replaces a recipe, or adds it; pizzas that are begun are made as before.
+    /// Add or replace a recipe; only steps already in progress keep the old version.
     Put {
-        /// Its id.
+        /// Recipe ID.
         id: String,
-        /// The recipe in JSON, as `--json recipes show` prints it.
+        /// JSON file with the recipe, as printed by `--json recipes show`.
         file: PathBuf,
     },
 }
 
-/// What is done with the settings.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Settings {
-    /// All of them.
+    /// Show all settings.
     Show,
-    /// Replaces them.
+    /// Replace all settings.
     Put {
-        /// The settings in JSON, as `--json settings show` prints them.
+        /// JSON file with the settings, as printed by `--json settings show`.
         file: PathBuf,
     },
 }
@@ -50,14 +48,14 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
         }
         Recipes::Show { id } => {
             let answer = session.client.get(&path(&id)).await?;
-            session.print(out, &answer, one)
+            session.print(out, &answer, describe)
         }
         Recipes::Put { id, file } => {
             let mut recipe = read(&file)?;
-            // What is shown has them; the one is in the path, the other is the kitchen's to count.
+            // Remove members that only `show` prints: the ID is in the path, and the kitchen assigns the version.
             recipe.as_object_mut().map(|members| (members.remove("id"), members.remove("version")));
             let answer = session.client.send(Method::PUT, &path(&id), recipe).await?;
-            session.print(out, &answer, one)
+            session.print(out, &answer, describe)
         }
     }
 }
@@ -68,11 +66,11 @@ pub async fn settings(session: &Session, settings: Settings, out: Out<'_>) -> Re
         Settings::Show => session.client.get(path).await?,
         Settings::Put { file } => session.client.send(Method::PUT, path, read(&file)?).await?,
     };
-    session.print(out, &answer, one)
+    session.print(out, &answer, describe)
 }
 
 fn path(id: &str) -> String {
-    format!("/v1/recipes/{}", segment(id))
+    format!("/v1/recipes/{}", escape(id))
 }
 
 fn read(path: &Path) -> Result<Value, Failure> {
@@ -89,8 +87,8 @@ fn list(answer: &Value) -> String {
     table(["RECIPE", "TITLE", "PREP", "BAKE", "WINDOW", "FINISH", "PROGRAM"], items(answer).iter().map(row))
 }
 
-/// Every member by its name, as docs/CONFIGURATION.md explains them.
-fn one(answer: &Value) -> String {
+/// Formats each setting or recipe field as a line with its name and value. docs/reference/configuration.md explains them.
+fn describe(answer: &Value) -> String {
     let lines = answer.as_object().into_iter().flatten().map(|(name, value)| (name.as_str(), text(value, "")));
     pairs(&lines.collect::<Vec<_>>())
 }

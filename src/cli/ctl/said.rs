@@ -1,27 +1,27 @@
-//! Who asks, and why: with every request, for the kitchen's audit log.
+//! Actor and reason for the kitchen's audit log, sent with every request.
 
 use clap::Args;
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 
-/// For the record.
+/// Actor and reason for the audit log.
 #[derive(Clone, Debug, Args)]
 pub struct Said {
-    /// Who says so, for the record; a token's name stands before it. [env: BRIGADE_ACTOR] [default: ctl]
-    #[arg(long, value_name = "WHO", global = true)]
+    /// Record this name in the audit log, after the token's name. [env: BRIGADE_ACTOR] [default: ctl]
+    #[arg(long, value_name = "NAME", global = true)]
     actor: Option<String>,
-    /// Why, for the record.
-    #[arg(long, default_value = "", value_name = "WHY", hide_default_value = true, global = true)]
+    /// Record this reason in the audit log.
+    #[arg(long, default_value = "", value_name = "TEXT", hide_default_value = true, global = true)]
     pub reason: String,
 }
 
 impl Said {
-    /// Who says so.
+    /// Returns the actor's name from the command line or the environment, or `ctl`.
     pub fn actor(&self) -> String {
         let given = self.actor.clone().or_else(|| std::env::var("BRIGADE_ACTOR").ok());
         given.filter(|actor| !actor.trim().is_empty()).unwrap_or_else(|| "ctl".to_owned())
     }
 
-    /// The headers that say it. What no header can hold is a space.
+    /// Returns the headers with the actor and the reason. Control characters are replaced by spaces.
     pub fn headers(&self) -> HeaderMap {
         let named = [("brigade-actor", self.actor()), ("brigade-reason", self.reason.clone())];
         let said = named.into_iter().filter(|(_, text)| !text.trim().is_empty());
@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn umlauts_stay_and_lines_become_one() {
+    fn headers_keep_umlauts_and_replace_newlines() {
         let headers = Said { actor: Some(" jürgen".into()), reason: "oven\n3 rattles".into() }.headers();
         assert_eq!(headers["brigade-actor"].as_bytes(), "jürgen".as_bytes());
         assert_eq!(headers["brigade-reason"], "oven 3 rattles");

@@ -1,4 +1,4 @@
-//! `brigade ctl status`.
+//! `brigade ctl status`: shows the kitchen's status.
 
 use serde_json::Value;
 
@@ -10,29 +10,29 @@ pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     session.print(out, &answer, show)
 }
 
-/// `31 pizzas an hour of 64 (48 %); ovens bound it, one more gives 25 %`.
+/// Formats the throughput, for example `31.0 of 64.0 pizzas per hour (48%); bottleneck: ovens, one more adds 25%`.
 fn rate(k: &Value) -> String {
     let figure = |name: &str| k["rate"][name].as_f64().unwrap_or(0.0);
     match k["rate"].is_object() {
         true => format!(
-            "{:.1} pizzas an hour of {:.1} ({:.0} %); {} bound it, one more gives {:.0} %",
+            "{:.1} of {:.1} pizzas per hour ({:.0}%); bottleneck: {}, one more adds {:.0}%",
             figure("pizzas_per_hour"),
             figure("limit_per_hour"),
             figure("efficiency_percent"),
             text(k, "/rate/bottleneck"),
             figure("one_more_gives_percent")
         ),
-        false => "a stage has no executor".to_owned(),
+        false => "a stage has no available device".to_owned(),
     }
 }
 
-/// `its orders may be begun for 4 min 30 s; 0 outcomes wait for it`.
+/// Formats the backend's state, for example `its orders can be started for another 4m 30s; 0 outcomes to deliver`.
 fn backend(k: &Value) -> String {
-    let waiting = format!("{} outcomes wait for it", k["feed_waiting"]);
+    let waiting = format!("{} outcomes to deliver", k["feed_waiting"]);
     match k["backend"]["lease_left_ms"].as_u64() {
         None => "-".to_owned(),
-        Some(0) => format!("silent for so long that its orders are not begun; {waiting}"),
-        Some(_) => format!("its orders may be begun for {}; {waiting}", span(k, "/backend/lease_left_ms")),
+        Some(0) => format!("no contact for too long, so its orders can't be started; {waiting}"),
+        Some(_) => format!("its orders can be started for another {}; {waiting}", span(k, "/backend/lease_left_ms")),
     }
 }
 
@@ -48,16 +48,16 @@ fn show(k: &Value) -> String {
             k["in_charge"]["epoch"],
             span(k, "/in_charge/since_ms")
         ),
-        false => "nobody".to_owned(),
+        false => "no node".to_owned(),
     };
     let limit = match k["limit"].is_object() {
         true => format!(
-            "{} queued pizzas take at least {} (bound by {})",
+            "{} queued pizzas take at least {} (limited by {})",
             k["limit"]["queued_pizzas"],
             span(k, "/limit/lower_bound_ms"),
             text(k, "/limit/bounded_by")
         ),
-        false => "a stage has no executor".to_owned(),
+        false => "a stage has no available device".to_owned(),
     };
     let states = k["pizzas"].as_object().into_iter().flatten().map(|(state, count)| format!("{count} {state}"));
     let states = states.collect::<Vec<_>>().join(", ");

@@ -1,6 +1,6 @@
-//! Aligned plain text: no colours, no frames, so that `grep` and `awk` like it too.
+//! Formats aligned plain text without colours or borders, so that `grep` and `awk` can process it.
 
-/// Lines of a table: a head, and rows of as many cells.
+/// Formats a table with a header line.
 pub fn table<const N: usize>(head: [&str; N], rows: impl IntoIterator<Item = [String; N]>) -> String {
     let rows: Vec<[String; N]> = std::iter::once(head.map(str::to_owned)).chain(rows).collect();
     let mut widths = [0; N];
@@ -16,7 +16,7 @@ pub fn table<const N: usize>(head: [&str; N], rows: impl IntoIterator<Item = [St
     rows.iter().map(line).collect()
 }
 
-/// Lines of names and values.
+/// Formats names and values, one pair on each line.
 pub fn pairs(pairs: &[(&str, String)]) -> String {
     let width = pairs.iter().map(|(name, _)| name.chars().count()).max().unwrap_or(0);
     pairs.iter().map(|(name, value)| format!("{name:width$}  {value}\n")).collect()
@@ -27,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn columns_are_as_wide_as_their_widest_cell() {
+    fn table_columns_fit_their_widest_cell() {
         let text = table(["ID", "STATE"], [["robot1".into(), "IDLE".into()], ["ö".into(), String::new()]]);
         assert_eq!(text, "ID      STATE\nrobot1  IDLE\nö\n");
     }

@@ -1,5 +1,5 @@
-//! The token that an operator's commands carry: from a file, or from the environment. Never from the command line, which everybody on a
-//! machine can read.
+//! Reads the operator's API token from a file or the environment. The token is never an argument, because every user of the machine can
+//! read the command line.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 
 use super::Failure;
 
-/// The token of a file, else the one of the environment, else none.
+/// Returns the token from the file, or else from the environment. Returns None if neither is given.
 pub fn find(file: Option<&Path>, env: Option<String>) -> Result<Option<String>, Failure> {
     let unusable = |path: &Path, why: String| Failure::TokenFile { path: path.to_owned(), why };
     let (token, place) = match file {
@@ -18,15 +18,15 @@ pub fn find(file: Option<&Path>, env: Option<String>) -> Result<Option<String>, 
     match (token.is_empty(), file) {
         (false, _) if token.bytes().all(|b| b.is_ascii_graphic()) => Ok(Some(token)),
         (true, None) => Ok(None),
-        _ => Err(unusable(place, "it holds no token: one word is wanted".to_owned())),
+        _ => Err(unusable(place, "it must contain the token as one word".to_owned())),
     }
 }
 
-/// The header that carries it, with every request.
+/// Returns the header that carries the token.
 pub fn headers(token: Option<&str>) -> HeaderMap {
     let mut headers = HeaderMap::new();
     if let Some(mut value) = token.and_then(|token| HeaderValue::from_str(&format!("Bearer {token}")).ok()) {
-        // Whoever prints the request prints no secret.
+        // Keep the token out of debug output.
         value.set_sensitive(true);
         headers.insert(AUTHORIZATION, value);
     }
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_goes_before_the_environment_and_none_is_no_fault() {
+    fn find_prefers_file_and_allows_missing_token() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("token");
         std::fs::write(&path, "from-the-file\n").unwrap();
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_not_shown_with_its_header() {
+    fn headers_hide_token_in_debug_output() {
         let headers = headers(Some("secret"));
         assert_eq!(headers[AUTHORIZATION], "Bearer secret");
         assert!(!format!("{headers:?}").contains("secret"));

@@ -1,54 +1,55 @@
-//! `brigade ctl tokens`: who may use the API. A token is printed once, when it is added.
+//! `brigade ctl tokens`: manages API tokens. A token is printed only once, when it is added.
 
 use clap::{Args, Subcommand, ValueEnum};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::orders::segment;
+use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, text};
 
-/// What is done with tokens.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Tokens {
-    /// All tokens, without the tokens themselves: whose they are, what they allow, when they were last used.
+    /// List tokens with owner, role and last use, but without the secrets.
     List,
-    /// Adds a token and prints it, this once.
+    /// Add a token and print it; it can't be shown again.
     Add(Add),
-    /// Takes a token away: it is good no longer.
+    /// Revoke a token; it becomes invalid immediately.
     Revoke {
-        /// Its id, as `list` shows it.
+        /// Token ID, as shown by `list`.
         id: String,
     },
 }
 
-/// A new token.
 #[derive(Clone, Debug, Args)]
 pub struct Add {
-    /// Whose it is: 1 to 48 letters, digits and _ . @ -. What is done with it is done by this name.
+    /// Set the name of the token's owner, as shown in the audit log.
+    ///
+    /// Use 1 to 48 characters: letters, digits, and _ . @ -
     #[arg(long)]
     name: String,
-    /// What it allows.
+    /// Set the token's role.
     #[arg(long, value_enum)]
     role: Role,
-    /// How long it is good, as 90d, 12h or 30m; for ever if it is missing.
-    #[arg(long, value_name = "SPAN", value_parser = life_ms)]
+    /// Let the token expire after this time, such as 90d, 12h or 30m. [default: never]
+    #[arg(long, value_name = "DURATION", value_parser = parse_life_ms)]
     expires_in: Option<u64>,
-    /// The token's id: repeating the command with it adds nothing twice. Drawn at random if it is missing.
+    /// Set the token ID, so that repeating the command is safe. [default: random]
     #[arg(long)]
     id: Option<String>,
 }
 
-/// What a token allows.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Role {
-    /// Looks at everything, changes nothing
+    /// Can read everything, but can't change anything
     Viewer,
-    /// Acts in the kitchen
+    /// Can operate the kitchen
     Operator,
-    /// The main backend: exchanges and orders
+    /// Can place orders and request quotes
+    Shop,
+    /// Can use only the endpoint for the main backend (poll mode)
     Backend,
-    /// Everything, replicas, settings and tokens included
+    /// Can do everything, including managing replicas, settings and tokens
     Admin,
 }
 
@@ -57,6 +58,7 @@ impl Role {
         match self {
             Self::Viewer => "viewer",
             Self::Operator => "operator",
+            Self::Shop => "shop",
             Self::Backend => "backend",
             Self::Admin => "admin",
         }
@@ -79,19 +81,20 @@ pub async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), 
             session.print(out, &answer, added)
         }
         Tokens::Revoke { id } => {
-            let path = format!("/v1/tokens/{}", segment(&id));
+            let path = format!("/v1/tokens/{}", escape(&id));
             let answer = session.client.send(Method::DELETE, &path, json!({})).await?;
-            session.print(out, &answer, |a| format!("token {} of {} is revoked\n", text(a, "/id"), text(a, "/name")))
+            session
+                .print(out, &answer, |a| format!("Revoked token {}, owned by {}\n", text(a, "/id"), text(a, "/name")))
         }
     }
 }
 
 fn list(answer: &Value) -> String {
     let row = |t: &Value| {
-        let ends = if t["ended"] == true { format!("{} (ended)", text(t, "/ends_at")) } else { text(t, "/ends_at") };
+        let ends = if t["ended"] == true { format!("{} (expired)", text(t, "/ends_at")) } else { text(t, "/ends_at") };
         [text(t, "/id"), text(t, "/name"), text(t, "/role"), text(t, "/added_at"), ends, text(t, "/last_used")]
     };
-    table(["TOKEN", "NAME", "ROLE", "ADDED", "ENDS", "LAST USED (HOUR)"], items(answer).iter().map(row))
+    table(["TOKEN", "NAME", "ROLE", "ADDED", "EXPIRES", "LAST USED (HOUR)"], items(answer).iter().map(row))
 }
 
 fn added(t: &Value) -> String {
@@ -99,19 +102,21 @@ fn added(t: &Value) -> String {
         ("id", text(t, "/id")),
         ("name", text(t, "/name")),
         ("role", text(t, "/role")),
-        ("ends", text(t, "/ends_at")),
+        ("expires", text(t, "/ends_at")),
     ]);
     match t["token"].as_str() {
-        Some(token) => format!("{what}token  {token}\nIt is shown this once: keep it now.\n"),
+        Some(token) => format!("{what}token  {token}\nStore it now: it can't be shown again.\n"),
         None => {
-            format!("{what}It was added before, and is shown once: if nobody kept it, revoke it and add another.\n")
+            format!(
+                "{what}This token already existed and can't be shown again. If it is lost, revoke it and add a new one.\n"
+            )
         }
     }
 }
 
-/// `90d`, `12h`, `30m` or `45s` in milliseconds.
-fn life_ms(text: &str) -> Result<u64, String> {
-    let wrong = || format!("{text:?} is no span: use a number with d, h, m or s behind it, as 90d");
+/// Parses a duration, such as `90d`, `12h`, `30m` or `45s`, into milliseconds.
+fn parse_life_ms(text: &str) -> Result<u64, String> {
+    let wrong = || format!("{text:?} is not a duration: use a number with d, h, m or s, such as 90d");
     let unit = text.chars().last().ok_or_else(wrong)?;
     let unit_ms = match unit {
         'd' => 86_400_000,
@@ -129,11 +134,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spans_are_read_and_others_refused() {
-        assert_eq!((life_ms("90d"), life_ms("12h")), (Ok(7_776_000_000), Ok(43_200_000)));
-        assert_eq!((life_ms("30m"), life_ms("45s")), (Ok(1_800_000), Ok(45_000)));
+    fn parse_life_ms_accepts_durations_and_rejects_other_text() {
+        assert_eq!((parse_life_ms("90d"), parse_life_ms("12h")), (Ok(7_776_000_000), Ok(43_200_000)));
+        assert_eq!((parse_life_ms("30m"), parse_life_ms("45s")), (Ok(1_800_000), Ok(45_000)));
         for wrong in ["", "d", "90", "-1d", "1.5h", "0d", "9ü", "99999999999999999999d", "999999999999999999d"] {
-            assert!(life_ms(wrong).is_err(), "{wrong}");
+            assert!(parse_life_ms(wrong).is_err(), "{wrong}");
         }
     }
 }

@@ -1,8 +1,8 @@
-//! `brigade demo`: a whole kitchen on this machine: three controller processes, a process of simulated devices, orders from a client,
-//! and a leader that is killed now and then.
+//! `brigade demo`: runs a whole kitchen on this machine. It starts three controller processes and one process with simulated devices,
+//! places orders, and kills the leader at intervals if requested.
 //!
-//! What it counts as burnt, made twice or lost comes from what the devices physically did, in their own record outside the
-//! controllers; what was accepted comes from the client. The kitchen's own state is asked only for where its orders are.
+//! The result hardly depends on the controllers' own reports. Burnt, duplicate and lost pizzas are counted from the devices' record of
+//! physical events, and the client counts the accepted orders. Only the status of each order comes from the controllers.
 
 mod pool;
 mod report;
@@ -21,43 +21,52 @@ use crate::shutdown;
 use super::local::{Client, Placed, Plan, Processes, Record, Site, wait_until_open};
 use report::Report;
 
-/// What the command is told.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
-    /// How many orders are placed
+    /// Place this many orders
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     orders: u32,
-    /// Pizzas in each order; 0 gives 1, 2, 3, 4, 1, 2, …
+    /// Set the number of pizzas per order; 0 cycles through 1, 2, 3 and 4
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=100))]
     pizzas: u32,
-    /// So many times as fast as life: scales device work and food deadlines, never heartbeats, leases or elections
+    /// Run at this multiple of real-time speed
+    ///
+    /// This speeds up device work and food deadlines, but not heartbeats, leases or elections.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     speed: u64,
-    /// Another line of devices than 2 + 4 + 2 and 3 cameras (TOML)
+    /// Simulate the devices listed in this TOML file [default: 4 robots, 4 ovens, 3 cameras]
     #[arg(long, value_name = "FILE")]
     line: Option<std::path::PathBuf>,
-    /// So many kitchens behind a main backend; the first loses its ovens in the middle, and its orders move
+    /// Run this many kitchens behind a main backend
+    ///
+    /// Midway, the first kitchen loses its ovens, and its waiting orders move to another kitchen.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(2..=4), conflicts_with_all = ["kill_leader_every", "broker"])]
     kitchens: Option<u32>,
-    /// Kill the leader (SIGKILL) every so many seconds; it comes back a second later
+    /// Kill the leader (SIGKILL) at this interval in seconds
+    ///
+    /// The killed node restarts a second later.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(2..=3_600))]
     kill_leader_every: Option<u64>,
-    /// Ask for tokens as a site does; a file holds the admin's
+    /// Require API tokens, as a real site does
+    ///
+    /// The admin token is written to a file.
     #[arg(long, conflicts_with = "kitchens")]
     closed: bool,
-    /// Use this broker instead of one in each replica
+    /// Use this broker instead of the replicas' embedded brokers
     #[arg(long, value_name = "URL")]
     broker: Option<String>,
-    /// End when all orders have ended; not 0 if one was lost, a pizza made twice or burnt
+    /// Exit when no orders are open
+    ///
+    /// The exit code is 1 if an order is lost, or if a pizza burns or is made twice.
     #[arg(long)]
     exit: bool,
-    /// The last line on standard output is one JSON object
+    /// Print the result as JSON on the last line of standard output
     #[arg(long)]
     json: bool,
-    /// Give up after so many seconds
+    /// Give up after this many seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 1_800)]
     timeout: u64,
-    /// Keep configuration, data, logs and the devices' record in this folder
+    /// Keep configuration, data, logs and the devices' record in this directory
     #[arg(long, value_name = "DIR")]
     keep: Option<std::path::PathBuf>,
 }
@@ -69,7 +78,7 @@ impl Args {
     }
 }
 
-/// Runs the demo. Exit code 1 when something was lost, burnt or made twice, or the demo itself failed.
+/// Runs the demo. Returns exit code 1 if an order is lost, if a pizza burns or is made twice, or if the demo itself fails.
 pub async fn run(args: Args) -> ExitCode {
     let stop = match shutdown::on_signals() {
         Ok(stop) => stop,
@@ -78,47 +87,47 @@ pub async fn run(args: Args) -> ExitCode {
     if let Some(kitchens) = args.kitchens {
         return pool::run(&args, kitchens, &stop).await;
     }
-    match play(&args, &stop).await {
+    match run_demo(&args, &stop).await {
         Ok(report) if report.is_good() => ExitCode::SUCCESS,
         Ok(report) => {
-            eprintln!("brigade: {}", report.what_is_wrong());
+            eprintln!("brigade: {}", report.describe_faults());
             ExitCode::FAILURE
         }
         Err(error) => super::exit_code(Err(error)),
     }
 }
 
-async fn play(args: &Args, stop: &CancellationToken) -> Result<Report> {
+async fn run_demo(args: &Args, stop: &CancellationToken) -> Result<Report> {
     let mut site = Site::lay_out(&args.plan())?;
-    say(&format!("A kitchen of three replicas and a line of devices, {} times as fast as life", args.speed));
+    say(&format!("Running a kitchen with three replicas and a line of devices at {} times real time", args.speed));
     let mut processes = Processes::start(&site)?;
-    let played = act(args, &site, &mut processes, stop).await;
+    let result = cook_orders(args, &site, &mut processes, stop).await;
     processes.stop().await;
-    if let Err(error) = &played {
-        say(&format!("{error:#}; what the processes logged is in {}", site.keep().display()));
+    if let Err(error) = &result {
+        say(&format!("{error:#}; the logs of all processes are in {}", site.keep().display()));
     }
-    let report = played?;
+    let report = result?;
     if args.exit || args.json {
         report.print(args.json);
     }
     Ok(report)
 }
 
-async fn act(args: &Args, site: &Site, processes: &mut Processes, stop: &CancellationToken) -> Result<Report> {
+async fn cook_orders(args: &Args, site: &Site, processes: &mut Processes, stop: &CancellationToken) -> Result<Report> {
     let client = site.client();
-    say("Starting: the replicas elect a leader, the devices announce themselves");
+    say("Waiting for the replicas to elect a leader, and for the devices to connect");
     let line = wait_until_open(&client, site, processes, stop).await?;
     say(&format!("The kitchen is open: its API is at {}", site.apis().join(" ")));
     let began_ms = boottime_ms();
     let placed = client.place_orders(args.orders, args.pizzas).await?;
-    say(&format!("{} orders with {} pizzas are accepted", placed.len(), pizzas_in(&placed)));
-    let kills = follow(args, &client, processes, &placed, stop).await?;
+    say(&format!("The kitchen accepted {} orders with {} pizzas", placed.len(), pizzas_in(&placed)));
+    let kills = wait_for_orders(args, &client, processes, &placed, stop).await?;
     let ends = client.ends_of(&placed).await?;
     let record = Record::read(&site.record())?;
-    let report = Report::draw_up(&placed, &ends, &record, &kills, began_ms, line, args.speed);
+    let report = Report::new(&placed, &ends, &record, &kills, began_ms, line, args.speed);
     if !args.exit {
         report.print(false);
-        say("The kitchen stays open; Ctrl-C closes it. Look into it with:");
+        say("The kitchen keeps running until you press Ctrl-C. To see its status:");
         let token = match args.closed {
             true => format!(" --token-file {}", site.admin_token().display()),
             false => String::new(),
@@ -133,13 +142,13 @@ fn pizzas_in(placed: &[Placed]) -> usize {
     placed.iter().map(|order| order.items.len()).sum()
 }
 
-/// Progress is for people: it goes to standard error.
+/// Prints a progress message to standard error.
 fn say(text: &str) {
     eprintln!("{text}");
 }
 
-/// Watches the orders until all have ended, and kills the leader meanwhile. Returns the moments of the kills.
-async fn follow(
+/// Waits until no orders are open. Meanwhile, kills the leader at the requested interval. Returns the times of the kills.
+async fn wait_for_orders(
     args: &Args,
     client: &Client,
     processes: &mut Processes,
@@ -151,26 +160,26 @@ async fn follow(
     let every = args.kill_leader_every.map(Duration::from_secs);
     let mut next_kill = every.map(|every| Instant::now() + every);
     let mut kills = Vec::new();
-    // Without a terminal the bar is hidden: a line for each tenth of the orders instead.
-    let mut told = 0;
+    // Without a terminal, the bar is hidden, and a line is printed for every tenth of the orders instead.
+    let mut reported = 0;
     loop {
         let open = client.open_orders().await;
         if let Some(open) = open {
             let ended = placed.len() - open.min(placed.len());
             bar.set_position(ended as u64);
-            if bar.is_hidden() && ended >= told + placed.len().div_ceil(10) {
-                told = ended;
-                say(&format!("{ended} of {} orders have ended", placed.len()));
+            if bar.is_hidden() && ended >= reported + placed.len().div_ceil(10) {
+                reported = ended;
+                say(&format!("{ended} of {} orders are closed", placed.len()));
             }
             if open == 0 {
                 break;
             }
         }
         if stop.is_cancelled() {
-            bail!("stopped with orders open");
+            bail!("stopped while orders were open");
         }
         if Instant::now() > limit {
-            bail!("orders are open after {} s", args.timeout);
+            bail!("orders are still open after {} s", args.timeout);
         }
         processes.revive()?;
         if next_kill.is_some_and(|at| Instant::now() >= at)
@@ -178,7 +187,7 @@ async fn follow(
             && processes.kill(leader)?
         {
             kills.push(boottime_ms());
-            bar.suspend(|| say(&format!("Killed node {leader}, which was in charge")));
+            bar.suspend(|| say(&format!("Killed node {leader}, the leader")));
             next_kill = every.map(|every| Instant::now() + every);
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -188,7 +197,7 @@ async fn follow(
 }
 
 fn progress_bar(orders: u64) -> ProgressBar {
-    let style = ProgressStyle::with_template("{bar:40} {pos} of {len} orders have ended, {elapsed}");
+    let style = ProgressStyle::with_template("{bar:40} {pos} of {len} orders are closed, {elapsed}");
     let bar = ProgressBar::new(orders);
     bar.enable_steady_tick(Duration::from_millis(500));
     bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))

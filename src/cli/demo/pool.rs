@@ -1,5 +1,5 @@
-//! `brigade demo --kitchens 2`: kitchens behind a main backend. Orders are placed at the backend, the first kitchen loses its ovens in the middle of
-//! dinner, what it has not begun moves to another kitchen, and once its ovens are back it finishes the rest.
+//! `brigade demo --kitchens 2`: runs several kitchens behind a main backend, which receives the orders. Midway, the first kitchen loses its
+//! ovens. Orders that it has not started move to another kitchen, and it finishes the others once its ovens are back.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -14,28 +14,27 @@ use tokio_util::sync::CancellationToken;
 use super::super::local::{Backend, Client, Placed, Plan, Processes, Record, Site, wait_until_open};
 use super::{Args, say};
 
-/// What the demo found.
+/// Result of the demo.
 #[derive(Debug, Default, Serialize)]
 struct Report {
     /// Orders that the backend accepted.
     accepted: usize,
-    /// … and that are READY.
+    /// Accepted orders that became READY.
     completed: usize,
-    /// … and that have no such end.
+    /// Accepted orders that did not become READY.
     lost: usize,
-    /// Orders that went from one kitchen to another.
+    /// Orders that moved from one kitchen to another.
     moved: usize,
-    /// Orders that more than one kitchen made.
+    /// Orders made by more than one kitchen.
     made_in_two_kitchens: usize,
-    /// Orders completed, by kitchen.
+    /// Number of orders for each kitchen.
     by_kitchen: BTreeMap<String, usize>,
-    /// Pizzas packed, by the devices' records.
+    /// Packed pizzas, according to the devices' records.
     pizzas_delivered: usize,
-    /// Pizzas that were ordered.
     pizzas_ordered: usize,
-    /// Attempts executed twice and items delivered twice, by the devices' records.
+    /// Attempts executed twice and items delivered twice, according to the devices' records.
     made_twice: usize,
-    /// Pizzas that burnt, by the devices' records.
+    /// Burnt pizzas, according to the devices' records.
     burnt: usize,
 }
 
@@ -46,7 +45,7 @@ impl Report {
 
     fn print(&self, json: bool) {
         if json {
-            return println!("{}", serde_json::to_string(self).expect("numbers encode"));
+            return println!("{}", serde_json::to_string(self).expect("a report can be written as JSON"));
         }
         let by: Vec<String> = self.by_kitchen.iter().map(|(kitchen, n)| format!("{kitchen} {n}")).collect();
         eprintln!();
@@ -71,82 +70,94 @@ struct Kitchen {
     client: Client,
 }
 
-/// Runs the demo. Exit code 1 when something was lost or made twice, or the demo itself failed.
+/// Runs the demo. Returns exit code 1 if anything is lost or made twice, or if the demo itself fails.
 pub async fn run(args: &Args, kitchens: u32, stop: &CancellationToken) -> ExitCode {
-    match play(args, kitchens, stop).await {
+    match run_demo(args, kitchens, stop).await {
         Ok(report) if report.is_good() => ExitCode::SUCCESS,
         Ok(report) => {
-            eprintln!("brigade: something went wrong: {report:?}");
+            eprintln!("brigade: an order was lost or made twice: {report:?}");
             ExitCode::FAILURE
         }
         Err(error) => super::super::exit_code(Err(error)),
     }
 }
 
-async fn play(args: &Args, count: u32, stop: &CancellationToken) -> Result<Report> {
-    let folder = tempfile::Builder::new().prefix("brigade-pool-").tempdir()?;
-    let dir = args.keep.clone().unwrap_or_else(|| folder.path().to_owned());
+async fn run_demo(args: &Args, count: u32, stop: &CancellationToken) -> Result<Report> {
+    let directory = tempfile::Builder::new().prefix("brigade-pool-").tempdir()?;
+    let dir = args.keep.clone().unwrap_or_else(|| directory.path().to_owned());
     std::fs::create_dir_all(&dir)?;
     let mut backend = Backend::start(&dir).await?;
-    say(&format!("A main backend at {} and {count} kitchens, {} times as fast as life", backend.url(), args.speed));
+    say(&format!(
+        "Running a main backend at {} and {count} kitchens, at {} times real time",
+        backend.url(),
+        args.speed
+    ));
     let mut kitchens = Vec::new();
     for n in 1..=count {
         kitchens.push(open(args, &dir, &backend, format!("kitchen{n}")).await?);
     }
-    let played = act(args, &backend, &mut kitchens, stop).await;
+    let result = cook_orders(args, &backend, &mut kitchens, stop).await;
     for kitchen in &mut kitchens {
         kitchen.processes.stop().await;
     }
     backend.stop().await;
-    if let Err(error) = &played {
-        say(&format!("{error:#}; use --keep DIR to look into the logs"));
+    if let Err(error) = &result {
+        say(&format!("{error:#}; use --keep DIR to keep the logs"));
     }
-    played
+    result
 }
 
 /// Registers a kitchen and starts its processes.
 async fn open(args: &Args, dir: &Path, backend: &Backend, name: String) -> Result<Kitchen> {
-    let folder = dir.join(&name);
-    let (line, keep, tied) = (args.line.clone(), Some(folder), backend.register(&name).await?);
-    let plan = Plan { speed: args.speed, line, keep, name: name.clone(), backend: Some(tied), ..Plan::default() };
+    let directory = dir.join(&name);
+    let (line, keep, connection) = (args.line.clone(), Some(directory), backend.register(&name).await?);
+    let plan = Plan { speed: args.speed, line, keep, name: name.clone(), backend: Some(connection), ..Plan::default() };
     let site = Site::lay_out(&plan)?;
     let processes = Processes::start(&site)?;
     let client = site.client();
     Ok(Kitchen { name, site, processes, client })
 }
 
-async fn act(args: &Args, backend: &Backend, kitchens: &mut [Kitchen], stop: &CancellationToken) -> Result<Report> {
-    say("Starting: each kitchen's replicas elect a leader, its devices announce themselves");
+async fn cook_orders(
+    args: &Args,
+    backend: &Backend,
+    kitchens: &mut [Kitchen],
+    stop: &CancellationToken,
+) -> Result<Report> {
+    say("Waiting for the replicas in each kitchen to elect a leader, and for the devices to connect");
     for kitchen in kitchens.iter_mut() {
         wait_until_open(&kitchen.client, &kitchen.site, &mut kitchen.processes, stop).await?;
         say(&format!("{} is open: its API is at {}", kitchen.name, kitchen.site.apis().join(" ")));
     }
     let menu = wait_for_menu(backend).await?;
     let placed = place(args, backend, &menu).await?;
-    say(&format!("{} orders are accepted by the backend", placed.len()));
+    say(&format!("The backend accepted {} orders", placed.len()));
     let quarter = placed.len() / 4;
-    follow(args, backend, kitchens, &placed, stop, |ended| ended >= quarter).await?;
+    wait_for_orders(args, backend, kitchens, &placed, stop, |completed| completed >= quarter).await?;
     let first = &kitchens[0];
-    say(&format!("{} loses its ovens: an operator takes all of them out of service", first.name));
+    say(&format!("Taking all ovens in {} out of service", first.name));
     set_ovens(first, "drain").await?;
     let began = Instant::now();
     wait_until_out_of_order(backend, &first.name).await?;
     let ms = began.elapsed().as_millis();
-    say(&format!("{} is out of order, as the backend knows after {ms} ms: what it has not begun moves", first.name));
+    say(&format!(
+        "{} is out of order. The backend noticed after {ms} ms, and is moving the orders that have not been started",
+        first.name
+    ));
     wait_until_moved(backend, &first.name, &placed).await?;
     set_ovens(&kitchens[0], "resume").await?;
-    say(&format!("{} has its ovens back", kitchens[0].name));
-    follow(args, backend, kitchens, &placed, stop, |ended| ended == placed.len()).await?;
-    let report = draw_up(backend, kitchens, &placed).await?;
+    say(&format!("The ovens in {} are back in service", kitchens[0].name));
+    wait_for_orders(args, backend, kitchens, &placed, stop, |completed| completed == placed.len()).await?;
+    let report = compile_report(backend, kitchens, &placed).await?;
     report.print(args.json);
     if !args.exit {
-        say(&format!("The kitchens stay open; Ctrl-C closes them. The backend's page: {}/", backend.url()));
+        say(&format!("The kitchens keep running until you press Ctrl-C. Web page of the backend: {}/", backend.url()));
         stop.cancelled().await;
     }
     Ok(report)
 }
 
-/// Once both kitchens have told the backend what they can make.
+/// Waits until the backend has received a menu from a kitchen, and returns it.
 async fn wait_for_menu(backend: &Backend) -> Result<Vec<String>> {
     let limit = Instant::now() + Duration::from_secs(30);
     while Instant::now() < limit {
@@ -156,7 +167,7 @@ async fn wait_for_menu(backend: &Backend) -> Result<Vec<String>> {
         }
         sleep(Duration::from_millis(100)).await;
     }
-    bail!("no kitchen told the backend what it can make")
+    bail!("no kitchen sent its menu to the backend")
 }
 
 async fn place(args: &Args, backend: &Backend, menu: &[String]) -> Result<Vec<Placed>> {
@@ -171,8 +182,8 @@ async fn place(args: &Args, backend: &Backend, menu: &[String]) -> Result<Vec<Pl
     Ok(placed)
 }
 
-/// Watches until so many orders have ended.
-async fn follow(
+/// Waits until `is_enough` returns true for the number of completed orders.
+async fn wait_for_orders(
     args: &Args,
     backend: &Backend,
     kitchens: &mut [Kitchen],
@@ -181,25 +192,25 @@ async fn follow(
     is_enough: impl Fn(usize) -> bool,
 ) -> Result<()> {
     let limit = Instant::now() + Duration::from_secs(args.timeout);
-    let mut told = 0;
+    let mut reported = 0;
     loop {
-        let mut ended = 0;
+        let mut completed = 0;
         for order in placed {
             let is_done = backend.order(&order.id).await.is_ok_and(|o| o["classic_status"] == "completed");
-            ended += usize::from(is_done);
+            completed += usize::from(is_done);
         }
-        if ended >= told + placed.len().div_ceil(10) {
-            told = ended;
-            say(&format!("{ended} of {} orders have ended", placed.len()));
+        if completed >= reported + placed.len().div_ceil(10) {
+            reported = completed;
+            say(&format!("{completed} of {} orders are completed", placed.len()));
         }
-        if is_enough(ended) {
+        if is_enough(completed) {
             return Ok(());
         }
         if stop.is_cancelled() {
-            bail!("stopped with orders open");
+            bail!("stopped while orders were open");
         }
         if Instant::now() > limit {
-            bail!("orders are open after {} s", args.timeout);
+            bail!("orders are still open after {} s", args.timeout);
         }
         for kitchen in kitchens.iter_mut() {
             kitchen.processes.revive()?;
@@ -208,9 +219,9 @@ async fn follow(
     }
 }
 
-/// An operator's word about all ovens of a kitchen.
+/// Sends an operator's command to all ovens in a kitchen.
 async fn set_ovens(kitchen: &Kitchen, word: &str) -> Result<()> {
-    for oven in kitchen.client.devices_of("oven").await.context("the kitchen shows no devices")? {
+    for oven in kitchen.client.devices_of_kind("oven").await.context("the kitchen did not return its devices")? {
         kitchen.client.direct(&oven, word).await?;
     }
     Ok(())
@@ -225,10 +236,10 @@ async fn wait_until_out_of_order(backend: &Backend, kitchen: &str) -> Result<()>
         }
         sleep(Duration::from_millis(10)).await;
     }
-    bail!("the backend did not learn that {kitchen} is out of order")
+    bail!("the backend did not notice that {kitchen} is out of order")
 }
 
-/// Nothing waits in that kitchen any more that another one could make.
+/// Waits until the kitchen has no more orders that could be moved to another kitchen.
 async fn wait_until_moved(backend: &Backend, kitchen: &str, placed: &[Placed]) -> Result<()> {
     let limit = Instant::now() + Duration::from_secs(60);
     while Instant::now() < limit {
@@ -243,10 +254,10 @@ async fn wait_until_moved(backend: &Backend, kitchen: &str, placed: &[Placed]) -
         }
         sleep(Duration::from_millis(200)).await;
     }
-    bail!("orders stayed in {kitchen}, which is out of order")
+    bail!("orders were not moved from {kitchen}, although it is out of order")
 }
 
-async fn draw_up(backend: &Backend, kitchens: &[Kitchen], placed: &[Placed]) -> Result<Report> {
+async fn compile_report(backend: &Backend, kitchens: &[Kitchen], placed: &[Placed]) -> Result<Report> {
     let mut report = Report { accepted: placed.len(), ..Report::default() };
     for order in placed {
         let shown = backend.order(&order.id).await?;

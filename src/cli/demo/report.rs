@@ -1,4 +1,4 @@
-//! What the demo found, as text for people and as one JSON object.
+//! Result of the demo, as readable text or as one JSON object.
 
 use std::collections::BTreeMap;
 
@@ -9,44 +9,44 @@ use crate::kitchen::Recipe;
 use crate::kitchen::limit::{Line, lower_bound};
 use crate::kitchen::recipe::built_in_menu;
 
-/// The outcome of a demo.
+/// Result of a demo.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Report {
     /// Orders that a replica accepted.
     pub accepted: usize,
-    /// … and that ended READY.
+    /// Accepted orders whose final status is READY or COLLECTED.
     pub completed: usize,
-    /// … and that ended FAILED or RETURNED.
+    /// Accepted orders whose final status is FAILED or RETURNED.
     pub failed: usize,
-    /// … and that ended CANCELLED.
+    /// Accepted orders whose final status is CANCELLED.
     pub cancelled: usize,
-    /// Pizzas that were packed and fit to eat.
+    /// Packed pizzas, except those that burnt, were dropped or failed an inspection.
     pub pizzas_delivered: usize,
-    /// Pizzas that were begun again.
+    /// Pizzas that were started to replace an earlier pizza.
     pub remade: usize,
-    /// Pizzas that burnt, by the devices' record.
+    /// Burnt pizzas, according to the devices' record.
     pub burnt: usize,
-    /// Attempts executed twice and items delivered twice, by the devices' record.
+    /// Attempts executed twice and items delivered twice, according to the devices' record.
     pub made_twice: usize,
-    /// Invariants of the physical world that were broken: pizzas put where another one lay.
+    /// Number of times that a device tried to put something in an occupied place.
     pub invariants_broken: usize,
-    /// Accepted orders that have no end, or whose pizzas were not all packed and fit to eat.
+    /// Accepted orders that did not reach a final status, plus one if fewer pizzas were delivered than ordered.
     pub lost: usize,
-    /// How often the leader was killed.
+    /// Number of times that the leader was killed.
     pub failovers: usize,
-    /// From each kill to the first new instruction, taken at the device.
+    /// Milliseconds from each kill to the first new instruction, measured at the device.
     pub failover_ms: Vec<u64>,
-    /// From the first order to the last packed pizza, in seconds.
+    /// Seconds from the first order to the last packed pizza.
     pub makespan_s: f64,
-    /// No schedule is faster than this, in seconds.
+    /// Lower bound on the makespan of any schedule, in seconds.
     pub lower_bound_s: f64,
-    /// The bound over the makespan.
+    /// Lower bound divided by makespan.
     pub efficiency: f64,
 }
 
 impl Report {
-    /// Counts.
-    pub fn draw_up(
+    /// Creates the report from the orders, their final status, the devices' record and the times at which leaders were killed.
+    pub fn new(
         placed: &[Placed],
         ends: &BTreeMap<String, String>,
         record: &Record,
@@ -81,13 +81,12 @@ impl Report {
         }
     }
 
-    /// True when nothing was lost, burnt or made twice.
+    /// Returns true if nothing was lost, burnt or made twice.
     pub fn is_good(&self) -> bool {
         self.lost == 0 && self.made_twice == 0 && self.burnt == 0 && self.invariants_broken == 0
     }
 
-    /// What went wrong.
-    pub fn what_is_wrong(&self) -> String {
+    pub fn describe_faults(&self) -> String {
         let Self { lost, made_twice, burnt, invariants_broken, .. } = self;
         format!("{lost} orders lost, {made_twice} made twice, {burnt} burnt, {invariants_broken} collisions")
     }
@@ -95,7 +94,7 @@ impl Report {
     /// Prints a summary to standard error, or one JSON line to standard output.
     pub fn print(&self, json: bool) {
         if json {
-            println!("{}", serde_json::to_string(self).expect("numbers encode"));
+            println!("{}", serde_json::to_string(self).expect("a report can be written as JSON"));
             return;
         }
         eprint!("{self}");
@@ -107,21 +106,21 @@ impl std::fmt::Display for Report {
         let (accepted, completed, failed, cancelled) = (self.accepted, self.completed, self.failed, self.cancelled);
         writeln!(f)?;
         writeln!(f, "  orders   {accepted} accepted, {completed} completed, {failed} failed, {cancelled} cancelled")?;
-        writeln!(f, "  pizzas   {} delivered, {} begun again", self.pizzas_delivered, self.remade)?;
+        writeln!(f, "  pizzas   {} delivered, {} remade", self.pizzas_delivered, self.remade)?;
         let (time, bound, share) = (self.makespan_s, self.lower_bound_s, 100.0 * self.efficiency);
-        writeln!(f, "  time     {time:.1} s; no schedule needs less than {bound:.1} s (efficiency {share:.0} %)")?;
+        writeln!(f, "  time     {time:.1} s; no schedule can take less than {bound:.1} s (efficiency {share:.0}%)")?;
         if self.failovers > 0 {
             let spans: Vec<String> = self.failover_ms.iter().map(u64::to_string).collect();
             writeln!(f, "  leaders  {} killed; next instruction after {} ms", self.failovers, spans.join(", "))?;
         }
         match self.is_good() {
             true => writeln!(f, "  result   nothing lost, nothing made twice, nothing burnt"),
-            false => writeln!(f, "  result   WRONG: {}", self.what_is_wrong()),
+            false => writeln!(f, "  result   WRONG: {}", self.describe_faults()),
         }
     }
 }
 
-/// The recipes of all pizzas that were ordered, as fast as the demo runs.
+/// Returns the recipes of all ordered pizzas, with times scaled to the demo's speed.
 fn recipes(placed: &[Placed], speed: u64) -> Vec<Recipe> {
     let menu = built_in_menu();
     let named = |name: &String| menu.iter().find(|r| r.id.as_str() == name).map(|r| r.sped_up(speed));

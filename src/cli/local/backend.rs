@@ -1,4 +1,4 @@
-//! A main backend on this machine, and a client of it, for demo and tests.
+//! A main backend on this machine, and a client for it, for the demo and tests.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -14,15 +14,15 @@ use crate::loopback::Claim;
 use crate::tls::Dialer;
 
 use super::client::Placed;
-use super::processes::{end, spawn_with};
+use super::processes::{spawn_with, terminate};
 
-/// How long the backend may take to answer at all, and how long a request is repeated.
-const PATIENCE: Duration = Duration::from_secs(30);
+/// Time limit for starting the backend, and for repeating a request.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The operator's token: of a backend that lives as long as the demo, on loopback.
+/// Operator token. A fixed token is safe, because the backend stops with the demo and listens only on loopback.
 const OPERATOR: &str = "demo-operator-token";
 
-/// A backend over a file of SQLite. Dropping it kills it.
+/// Backend process with an SQLite file. Dropping the value kills the process.
 pub struct Backend {
     child: Option<Child>,
     dir: PathBuf,
@@ -33,12 +33,12 @@ pub struct Backend {
 }
 
 impl Backend {
-    /// Starts it and waits until it answers.
+    /// Starts a backend and waits until it is ready.
     pub async fn start(dir: &Path) -> Result<Self> {
         Self::start_with(dir, &[]).await
     }
 
-    /// The same with other settings than the defaults: `BRIGADE_BACKEND_…`.
+    /// Like [`Backend::start`], with settings as environment variables (`BRIGADE_BACKEND_…`).
     pub async fn start_with(dir: &Path, settings: &[(&str, &str)]) -> Result<Self> {
         let claim = Claim::of(1)?;
         let http = Dialer::plain().http().timeout(Duration::from_secs(10)).build()?;
@@ -52,11 +52,11 @@ impl Backend {
             settings,
         };
         backend.run()?;
-        backend.wait_until_it_answers().await?;
+        backend.wait_until_ready().await?;
         Ok(backend)
     }
 
-    /// Starts the process, at the address and with the database of before.
+    /// Starts the process, with the same address and database as before.
     pub fn run(&mut self) -> Result<()> {
         let database = format!("sqlite://{}", self.dir.join("backend.db").display());
         let listen = self.url.trim_start_matches("http://");
@@ -67,28 +67,27 @@ impl Backend {
         Ok(())
     }
 
-    /// SIGKILL.
+    /// Kills the process (SIGKILL).
     pub async fn kill(&mut self) {
         if let Some(mut child) = self.child.take() {
-            // It may have ended by itself.
+            // The process may already have exited.
             let _ = child.kill().await;
         }
     }
 
-    /// Asks it to end.
+    /// Stops the process gracefully.
     pub async fn stop(&mut self) {
         if let Some(child) = &mut self.child {
-            end(&mut [child]).await;
+            terminate(&mut [child]).await;
         }
     }
 
-    /// Where it listens.
     pub fn url(&self) -> &str {
         &self.url
     }
 
-    async fn wait_until_it_answers(&self) -> Result<()> {
-        let limit = Instant::now() + PATIENCE;
+    async fn wait_until_ready(&self) -> Result<()> {
+        let limit = Instant::now() + TIMEOUT;
         while Instant::now() < limit {
             let ready = self.http.get(format!("{}/readyz", self.url)).send().await;
             if ready.is_ok_and(|answer| answer.status() == StatusCode::OK) {
@@ -96,25 +95,25 @@ impl Backend {
             }
             sleep(Duration::from_millis(50)).await;
         }
-        bail!("the backend did not answer within {} s: see {}", PATIENCE.as_secs(), self.dir.display())
+        bail!("the backend was not ready within {} s: see the log in {}", TIMEOUT.as_secs(), self.dir.display())
     }
 
-    /// Registers a kitchen; what its nodes need to be tied to this backend.
+    /// Registers a kitchen. Returns the backend settings for its nodes.
     pub async fn register(&self, kitchen: &str) -> Result<BackendConfig> {
         let answer = self.request(Method::PUT, &format!("/v1/kitchens/{kitchen}"), json!({ "name": kitchen })).await?;
-        let token = answer["token"].as_str().context("the backend gave the kitchen no token")?.to_owned();
+        let token = answer["token"].as_str().context("the backend returned no token for the kitchen")?.to_owned();
         Ok(BackendConfig::pull(vec![self.url.clone()], token))
     }
 
-    /// Registers a kitchen that the backend is to poll at these addresses, with a token of the kitchen's own.
+    /// Registers a kitchen that the backend polls at these URLs, with a token for the kitchen's API.
     pub async fn register_polled(&self, kitchen: &str, urls: &[String], api_token: &str) -> Result<()> {
         let body = json!({ "name": kitchen, "mode": "poll", "urls": urls, "api_token": api_token });
         self.request(Method::PUT, &format!("/v1/kitchens/{kitchen}"), body).await.map(drop)
     }
 
-    /// Places an order, repeating until it is accepted: its id makes that safe.
+    /// Places an order. Repeats the request until it is accepted, which is safe because the client chooses the order's ID.
     pub async fn place(&self, order: &Placed) -> Result<()> {
-        let limit = Instant::now() + PATIENCE;
+        let limit = Instant::now() + TIMEOUT;
         let (path, body) = (format!("/v1/orders/{}", order.id), json!({ "items": order.items }));
         loop {
             match self.request(Method::PUT, &path, body.clone()).await {
@@ -125,22 +124,22 @@ impl Backend {
         }
     }
 
-    /// An order as the backend shows it.
+    /// Returns an order as shown by the backend.
     pub async fn order(&self, id: &str) -> Result<Value> {
         self.request(Method::GET, &format!("/v1/orders/{id}"), Value::Null).await
     }
 
-    /// A kitchen as the backend shows it.
+    /// Returns a kitchen as shown by the backend.
     pub async fn kitchen(&self, id: &str) -> Result<Value> {
         self.request(Method::GET, &format!("/v1/kitchens/{id}"), Value::Null).await
     }
 
-    /// What became of an order.
+    /// Returns the history of an order.
     pub async fn history(&self, id: &str) -> Result<Value> {
         self.request(Method::GET, &format!("/v1/orders/{id}/history"), Value::Null).await
     }
 
-    /// The recipes that some kitchen makes now.
+    /// Returns the recipes that at least one kitchen can make now.
     pub async fn menu(&self) -> Result<Vec<String>> {
         let menu = self.request(Method::GET, "/v1/menu", Value::Null).await?;
         let items = menu["items"].as_array().into_iter().flatten();
@@ -150,11 +149,11 @@ impl Backend {
     async fn request(&self, method: Method, path: &str, body: Value) -> Result<Value> {
         let request = self.http.request(method, format!("{}{path}", self.url)).bearer_auth(OPERATOR);
         let request = if body.is_null() { request } else { request.json(&body) };
-        let answer = request.send().await.with_context(|| format!("backend, {path}"))?;
+        let answer = request.send().await.with_context(|| format!("request to the backend, {path}"))?;
         let status = answer.status();
         let text = answer.text().await?;
         if !status.is_success() {
-            bail!("the backend answered {path} with {status}: {text}");
+            bail!("the backend returned {status} for {path}: {text}");
         }
         Ok(serde_json::from_str(&text).unwrap_or(Value::Null))
     }

@@ -1,5 +1,5 @@
-//! A client of a kitchen on this machine: places orders with ids of its own, and asks where they are. It tries every replica, and repeats: an order's id
-//! makes that safe.
+//! Client for a kitchen on this machine. It places orders and reads their status. It tries every replica and repeats requests, which is
+//! safe because the client chooses the orders' IDs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,26 +13,25 @@ use tokio::time::Instant;
 use crate::kitchen::limit::Line;
 use crate::tls::Dialer;
 
-/// How long the client repeats a request before it gives up.
-const PATIENCE: Duration = Duration::from_secs(30);
+/// Time limit for repeating a request.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An order that a replica accepted.
 #[derive(Clone, Debug)]
 pub struct Placed {
-    /// Its id.
     pub id: String,
-    /// A recipe for each pizza.
+    /// Recipe of each pizza.
     pub items: Vec<String>,
 }
 
-/// Asks the replicas' API.
+/// Client for the replicas' API.
 pub struct Client {
     http: reqwest::Client,
     apis: Vec<String>,
 }
 
 impl Client {
-    /// A client of these replicas, with a token where they ask for one.
+    /// Creates a client for these replicas, with a token if they require one.
     pub fn new(apis: Vec<String>, token: Option<String>) -> Self {
         let mut headers = HeaderMap::new();
         if let Some(mut value) = token.and_then(|token| HeaderValue::from_str(&format!("Bearer {token}")).ok()) {
@@ -43,7 +42,7 @@ impl Client {
         Self { http: http.unwrap_or_default(), apis }
     }
 
-    /// Adds a token with a role; what it is. Err if the kitchen is not closed, or nobody leads.
+    /// Adds a token with the given name and role, and returns the token. Fails if the API does not require tokens or the kitchen has no leader.
     pub async fn add_token(&self, name: &str, role: &str) -> Result<String> {
         let body = json!({ "name": name, "role": role });
         for api in &self.apis {
@@ -57,8 +56,9 @@ impl Client {
         bail!("no replica added a token for {name}")
     }
 
-    /// The line, once so many devices are there and all of them are up. (A line with one robot after the ovens is never NORMAL.)
-    pub async fn line_when_up(&self, devices: usize) -> Option<Line> {
+    /// Returns the line's capacity, or None until at least `devices` devices are present and all are up. Ignores the kitchen's status,
+    /// because with only one robot after the ovens it never becomes NORMAL.
+    pub async fn line_if_up(&self, devices: usize) -> Option<Line> {
         let there = self.get("/v1/devices").await?.pointer("/items")?.as_array()?.len();
         if there < devices {
             return None;
@@ -72,7 +72,7 @@ impl Client {
         Some(Line { before: up("prep")?, slots: up("bake")?, after: up("finish")? })
     }
 
-    /// Places orders from the menu in turn. Returns those that were accepted: all, or an error.
+    /// Places orders, using the menu's recipes in turn. Returns the orders, or an error if any of them is not accepted.
     pub async fn place_orders(&self, orders: u32, pizzas: u32) -> Result<Vec<Placed>> {
         let menu = self.menu().await?;
         let mut placed = Vec::new();
@@ -88,7 +88,7 @@ impl Client {
     }
 
     async fn menu(&self) -> Result<Vec<String>> {
-        let recipes = self.get("/v1/recipes").await.context("no replica shows its menu")?;
+        let recipes = self.get("/v1/recipes").await.context("no replica returned its menu")?;
         let ids = recipes["items"].as_array().into_iter().flatten();
         let menu: Vec<String> = ids.filter_map(|r| Some(r["id"].as_str()?.to_owned())).collect();
         if menu.is_empty() {
@@ -97,14 +97,14 @@ impl Client {
         Ok(menu)
     }
 
-    /// A client of the leader alone.
+    /// Returns a client that sends requests only to the leader.
     pub async fn leader_api(&self, site: &super::Site) -> Result<Self> {
-        let leader = self.leader().await.context("nobody leads")?;
-        let api = site.api(leader).context("the leader is none of ours")?;
+        let leader = self.leader().await.context("the kitchen has no leader")?;
+        let api = site.api(leader).context("the leader is not a node of this site")?;
         Ok(Self { http: self.http.clone(), apis: vec![api] })
     }
 
-    /// Takes an order back.
+    /// Cancels an order.
     pub async fn cancel(&self, id: &str) -> Result<()> {
         self.post(&format!("/v1/orders/{id}/cancellation"), &json!({}))
             .await
@@ -112,27 +112,27 @@ impl Client {
             .with_context(|| format!("order {id} was not cancelled"))
     }
 
-    /// Asks the leader to hand over to another replica.
+    /// Asks the leader to transfer leadership to another replica.
     pub async fn transfer(&self) -> Result<()> {
-        self.post("/v1/cluster/transfer", &json!({})).await.then_some(()).context("no replica handed over")
+        self.post("/v1/cluster/transfer", &json!({})).await.then_some(()).context("no replica transferred leadership")
     }
 
-    /// A cook's answer to all that the kitchen asks because an item fails again and again: one more try.
+    /// Answers every open incident about a repeatedly failing item with `retry`, as a cook would.
     pub async fn retry_items_that_fail(&self) {
         let open = self.get("/v1/incidents?open=true").await.unwrap_or_default();
         let asked = open["items"].as_array().into_iter().flatten();
         for incident in asked.filter(|incident| incident["kind"] == "item_fails") {
             let answer = json!({ "decision": "retry", "actor": "cook", "reason": "it was not the item's fault" });
-            // Who was not heard is asked again.
+            // If this fails, the next call answers the incident.
             self.post(&format!("/v1/incidents/{}/decision", incident["id"]), &answer).await;
         }
     }
 
-    /// Places one order, repeating until some replica has it.
+    /// Places an order. Repeats the request until a replica accepts it.
     pub async fn place(&self, order: &Placed) -> Result<()> {
         let body = json!({ "items": order.items });
-        let limit = Instant::now() + PATIENCE;
-        let mut last = "no replica answers".to_owned();
+        let limit = Instant::now() + TIMEOUT;
+        let mut last = "no replica responded".to_owned();
         while Instant::now() < limit {
             for api in &self.apis {
                 match self.http.put(format!("{api}/v1/orders/{}", order.id)).json(&body).send().await {
@@ -146,23 +146,23 @@ impl Client {
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        bail!("order {} was not accepted within {} s: {last}", order.id, PATIENCE.as_secs())
+        bail!("order {} was not accepted within {} s: {last}", order.id, TIMEOUT.as_secs())
     }
 
-    /// The devices of a kind, by id.
-    pub async fn devices_of(&self, kind: &str) -> Option<Vec<String>> {
+    /// Returns the IDs of all devices of a kind.
+    pub async fn devices_of_kind(&self, kind: &str) -> Option<Vec<String>> {
         let devices = self.get("/v1/devices").await?;
         let of_kind = devices["items"].as_array()?.iter().filter(|d| d["kind"] == kind);
         Some(of_kind.filter_map(|d| Some(d["id"].as_str()?.to_owned())).collect())
     }
 
-    /// An operator's word about a device: adopt, drain, hold, resume, maintenance, release or retire.
+    /// Sends an operator's command to a device: adopt, drain, hold, resume, maintenance, release or retire.
     pub async fn direct(&self, device: &str, word: &str) -> Result<()> {
         let is_taken = self.post(&format!("/v1/devices/{device}/{word}"), &json!({})).await;
-        is_taken.then_some(()).with_context(|| format!("no replica took {word} for {device}"))
+        is_taken.then_some(()).with_context(|| format!("no replica accepted {word} for {device}"))
     }
 
-    /// All orders that the kitchen ever had: number → id. None if no replica can say.
+    /// Returns the IDs of all orders that the kitchen has ever accepted, by order number. None if no replica responds.
     pub async fn orders_by_number(&self) -> Option<BTreeMap<u64, String>> {
         let (mut orders, mut cursor) = (BTreeMap::new(), String::new());
         loop {
@@ -177,7 +177,7 @@ impl Client {
         }
     }
 
-    /// Where an order is in this kitchen; None if it is not there.
+    /// Returns an order's status in this kitchen, or None if the kitchen does not know the order.
     pub async fn status_of(&self, id: &str) -> Option<String> {
         for api in &self.apis {
             let Ok(answer) = self.http.get(format!("{api}/v1/orders/{id}")).send().await else { continue };
@@ -187,18 +187,18 @@ impl Client {
         None
     }
 
-    /// How many orders are open; None if no replica can say.
+    /// Returns the number of open orders, or None if no replica responds.
     pub async fn open_orders(&self) -> Option<usize> {
         let kitchen = self.get("/v1/kitchen").await?;
         Some(kitchen.pointer("/open_orders")?.as_u64()? as usize)
     }
 
-    /// The node that leads, as the replicas see it.
+    /// Returns the leader's node number, according to the first replica that responds.
     pub async fn leader(&self) -> Option<u64> {
         self.get("/v1/cluster?consistency=stale").await?.pointer("/leader")?.as_u64()
     }
 
-    /// Where each order ended.
+    /// Returns the final status of each order.
     pub async fn ends_of(&self, placed: &[Placed]) -> Result<BTreeMap<String, String>> {
         let mut ends = BTreeMap::new();
         for order in placed {
@@ -209,7 +209,7 @@ impl Client {
         Ok(ends)
     }
 
-    /// True once a replica did it: each is asked once.
+    /// Sends a request to each replica until one accepts it. Returns false if no replica does.
     async fn post(&self, path: &str, body: &Value) -> bool {
         for api in &self.apis {
             let asked = self.http.post(format!("{api}{path}")).json(body).send().await;
@@ -220,7 +220,7 @@ impl Client {
         false
     }
 
-    /// One answer from any replica, asked again for a while.
+    /// Reads from any replica. Repeats the request for up to 5 s.
     async fn get(&self, path: &str) -> Option<Value> {
         let limit = Instant::now() + Duration::from_secs(5);
         loop {

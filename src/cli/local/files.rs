@@ -1,4 +1,4 @@
-//! Where a kitchen on this machine keeps its files, and which ports it uses: chosen by the system, on loopback.
+//! Files and addresses of a kitchen on this machine. All ports are on loopback and are chosen by the operating system.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -16,37 +16,38 @@ use crate::telemetry;
 
 use super::client::Client;
 
-/// How many replicas a kitchen has.
+/// Number of replicas.
 const NODES: u64 = 3;
 
-/// The kitchen's name, unless the plan has another.
+/// Default name of the kitchen.
 const KITCHEN: &str = "demo";
 
-/// What a kitchen on this machine is to be like.
+/// Options for a kitchen on this machine.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
-    /// So many times as fast as life.
+    /// Speed relative to real time, for example 20 for 20 times real time.
     pub speed: u64,
-    /// Brokers to be used instead of one in each replica.
+    /// Brokers to use instead of the replicas' embedded brokers.
     pub brokers: Vec<String>,
-    /// Another line of devices than the built-in one.
+    /// Line file that replaces the built-in line.
     pub line: Option<PathBuf>,
-    /// A folder that stays; without it, one that is removed at the end.
+    /// Directory to use and keep. If None, a temporary directory is used, and removed at the end.
     pub keep: Option<PathBuf>,
-    /// The kitchen's name; `demo` if it is empty.
+    /// Name of the kitchen; `demo` if empty.
     pub name: String,
-    /// The main backend, if there is one.
+    /// Connection to the main backend, if there is one.
     pub backend: Option<BackendConfig>,
-    /// What the kitchen starts with.
+    /// Initial settings of the kitchen.
     pub settings: Settings,
-    /// Closed as at a site: an admin's token is drawn, and a file holds it. Without it whoever reaches loopback may do everything.
+    /// Whether the API requires tokens, as at a real site. If true, the admin token is stored in a file. If false, every user of this
+    /// machine has full access.
     pub closed: bool,
 }
 
-/// A kitchen's files and addresses.
+/// Files and addresses of a kitchen.
 pub struct Site {
     dir: PathBuf,
-    /// Removes the folder at the end, unless it is kept.
+    /// Removes the directory when dropped, unless it is kept.
     temporary: Option<tempfile::TempDir>,
     _claim: Claim,
     nodes: Vec<NodeConfig>,
@@ -56,14 +57,14 @@ pub struct Site {
     name: String,
     backend: Option<BackendConfig>,
     settings: Settings,
-    /// The admin's, in a closed kitchen.
+    /// Admin token. None if the API does not require tokens.
     token: Option<String>,
 }
 
 impl Site {
-    /// Writes configurations for three nodes and a line of devices.
+    /// Writes the configurations of three nodes, and the admin token if the API requires tokens.
     pub fn lay_out(plan: &Plan) -> Result<Self> {
-        // Before anything starts: a line that can't be read would end the devices alone.
+        // Check the line file before starting any processes. Otherwise, an unreadable file would stop only the process that runs the devices.
         plan.line.as_deref().map(Line::load).transpose()?;
         let (dir, temporary) = match &plan.keep {
             Some(dir) => (dir.clone(), None),
@@ -72,7 +73,7 @@ impl Site {
                 (dir.path().to_owned(), Some(dir))
             }
         };
-        std::fs::create_dir_all(&dir).with_context(|| format!("folder {}", dir.display()))?;
+        std::fs::create_dir_all(&dir).with_context(|| format!("can't create directory {}", dir.display()))?;
         let claim = Claim::of(3 * NODES as usize)?;
         let at = |n: u64, of: usize| claim.addresses()[of * NODES as usize + n as usize - 1];
         let node = |n| NodeConfig { id: n, peer: at(n, 0).to_string(), api: at(n, 1).to_string(), witness: false };
@@ -88,7 +89,7 @@ impl Site {
         let site = Self { dir, temporary, _claim: claim, nodes, brokers, line, speed, name, backend, settings, token };
         if let Some(token) = &site.token {
             let path = site.admin_token();
-            files::replace(&path, token, files::PRIVATE).with_context(|| format!("file {}", path.display()))?;
+            files::replace(&path, token, files::PRIVATE).with_context(|| format!("can't write {}", path.display()))?;
         }
         for n in 1..=NODES {
             let embedded_broker = plan.brokers.is_empty().then(|| embedded[n as usize - 1]);
@@ -100,7 +101,7 @@ impl Site {
 
     fn config(&self, node: u64, embedded_broker: Option<SocketAddr>) -> Config {
         Config {
-            kitchen: self.name.parse().expect("a demo's name is an id"),
+            kitchen: self.name.parse().expect("the name of a demo is a valid ID"),
             node,
             nodes: self.nodes.clone(),
             data_dir: self.dir.join(format!("node{node}")),
@@ -131,7 +132,7 @@ impl Site {
         }
     }
 
-    /// What the process of devices is told.
+    /// Returns the arguments for the process that runs the devices.
     pub fn device_args(&self) -> Vec<String> {
         let mut args = vec!["device".to_owned(), "--kitchen".to_owned(), self.name.clone()];
         args.extend(self.brokers.iter().flat_map(|url| ["--broker".to_owned(), url.clone()]));
@@ -142,66 +143,64 @@ impl Site {
         args
     }
 
-    /// The kitchen's name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Configuration of a node.
+    /// Returns the path of a node's configuration.
     pub fn node_config(&self, node: u64) -> PathBuf {
         self.dir.join(format!("node{node}.toml"))
     }
 
-    /// Where a closed kitchen's admin token is.
+    /// Returns the path of the admin token. The file exists only if the API requires tokens.
     pub fn admin_token(&self) -> PathBuf {
         self.dir.join("admin-token")
     }
 
-    /// A client of the replicas that may do everything.
+    /// Returns a client with full access to the replicas.
     pub fn client(&self) -> Client {
         Client::new(self.apis(), self.token.clone())
     }
 
-    /// What the devices physically did.
+    /// Returns the path of the devices' record of physical events.
     pub fn record(&self) -> PathBuf {
         self.dir.join("record.jsonl")
     }
 
-    /// Where a process logs.
+    /// Returns the path of a process's log.
     pub fn log(&self, name: &str) -> PathBuf {
         self.dir.join(format!("{name}.log"))
     }
 
-    /// Ids of the nodes.
+    /// Returns the numbers of the nodes.
     pub fn nodes(&self) -> impl Iterator<Item = u64> {
         self.nodes.iter().map(|n| n.id)
     }
 
-    /// Addresses of the API, one for each node.
+    /// Returns the URL of each node's API.
     pub fn apis(&self) -> Vec<String> {
         self.nodes.iter().map(|n| format!("http://{}", n.api)).collect()
     }
 
-    /// Address of one node's API.
+    /// Returns the URL of one node's API.
     pub fn api(&self, node: u64) -> Option<String> {
         self.nodes.iter().find(|n| n.id == node).map(|n| format!("http://{}", n.api))
     }
 
-    /// How many devices the line has.
+    /// Returns the number of devices in the line.
     pub fn devices(&self) -> Result<usize> {
         let line = match &self.line {
             Some(path) => Line::load(path)?,
-            None => Line::built_in(self.name.parse().expect("a demo's name is an id"), Vec::new()),
+            None => Line::built_in(self.name.parse().expect("the name of a demo is a valid ID"), Vec::new()),
         };
         Ok(line.devices.len())
     }
 
-    /// The folder.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// The folder; from here on it is kept, for whoever looks into what went wrong.
+    /// Keeps the directory for debugging, and returns its path.
     pub fn keep(&mut self) -> &Path {
         if let Some(temporary) = &mut self.temporary {
             temporary.disable_cleanup(true);
@@ -211,5 +210,5 @@ impl Site {
 }
 
 fn write(path: &Path, text: &str) -> Result<()> {
-    std::fs::write(path, text).with_context(|| format!("file {}", path.display()))
+    std::fs::write(path, text).with_context(|| format!("can't write {}", path.display()))
 }

@@ -1,4 +1,5 @@
-//! A whole kitchen on this machine, for demo and benchmarks: files, processes, a client, and the devices' physical record.
+//! Runs a whole kitchen on this machine, for the demo, tests and benchmarks. The modules provide its files, its processes, a client, and
+//! the devices' record of physical events.
 
 pub mod backend;
 pub mod client;
@@ -20,10 +21,10 @@ pub use files::{Plan, Site};
 pub use processes::Processes;
 pub use record::Record;
 
-/// How long a kitchen may take to open.
-const OPENING: Duration = Duration::from_secs(120);
+/// Time limit for a kitchen to open.
+const OPEN_LIMIT: Duration = Duration::from_secs(120);
 
-/// Waits until all devices of the line are there and the kitchen is NORMAL; returns what its line has.
+/// Waits until all devices are present and up. Returns the line's capacity.
 pub async fn wait_until_open(
     client: &Client,
     site: &Site,
@@ -31,17 +32,17 @@ pub async fn wait_until_open(
     stop: &CancellationToken,
 ) -> Result<Line> {
     let devices = site.devices()?;
-    let limit = Instant::now() + OPENING;
+    let limit = Instant::now() + OPEN_LIMIT;
     loop {
         if stop.is_cancelled() {
             bail!("stopped");
         }
         processes.check()?;
-        if let Some(line) = client.line_when_up(devices).await {
+        if let Some(line) = client.line_if_up(devices).await {
             return Ok(line);
         }
         if Instant::now() > limit {
-            bail!("the kitchen did not open within {} s", OPENING.as_secs());
+            bail!("the kitchen did not open within {} s", OPEN_LIMIT.as_secs());
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }

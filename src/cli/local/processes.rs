@@ -1,4 +1,5 @@
-//! The processes of a kitchen on this machine: three controllers and one of devices. Killed means SIGKILL; a killed controller is started again after a second.
+//! Starts, kills and stops a local kitchen's processes: three controllers, and one process for all devices. A controller that was killed is
+//! restarted a second later.
 
 use std::collections::BTreeMap;
 use std::os::unix::process::ExitStatusExt;
@@ -14,137 +15,138 @@ use tokio::time::{Instant, timeout};
 
 use super::files::Site;
 
-/// How long a killed controller stays dead.
-const DEAD: Duration = Duration::from_secs(1);
+/// Delay before a killed controller is restarted.
+const RESTART_DELAY: Duration = Duration::from_secs(1);
 
-/// How long a process may take to end when asked.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// Time limit for a process to exit after SIGTERM.
+const EXIT_LIMIT: Duration = Duration::from_secs(10);
 
-/// Running children. Dropping them kills them.
+/// Running child processes. Dropping the value kills them.
 pub struct Processes {
     controllers: BTreeMap<u64, Controller>,
     devices: Child,
-    /// Configuration and log of each controller.
+    /// Paths of the configuration and log of each controller.
     configs: BTreeMap<u64, (PathBuf, PathBuf)>,
 }
 
 enum Controller {
-    Runs(Child),
+    Running(Child),
     Dead { since: Instant },
 }
 
 impl Processes {
-    /// Starts everything.
+    /// Starts all processes.
     pub fn start(site: &Site) -> Result<Self> {
         let configs: BTreeMap<u64, _> =
             site.nodes().map(|n| (n, (site.node_config(n), site.log(&format!("node{n}"))))).collect();
         let mut controllers = BTreeMap::new();
         for (node, (config, log)) in &configs {
-            controllers.insert(*node, Controller::Runs(controller(config, log)?));
+            controllers.insert(*node, Controller::Running(controller(config, log)?));
         }
         let devices = spawn(&site.device_args(), &site.log("devices"))?;
         Ok(Self { controllers, devices, configs })
     }
 
-    /// The process of a controller, while it runs.
+    /// Returns a controller's process ID, or None if it is not running.
     pub fn pid(&self, node: u64) -> Option<u32> {
         match self.controllers.get(&node)? {
-            Controller::Runs(child) => child.id(),
+            Controller::Running(child) => child.id(),
             Controller::Dead { .. } => None,
         }
     }
 
-    /// An error if a process ended that nobody killed.
+    /// Returns an error if a process has exited without being killed.
     pub fn check(&mut self) -> Result<()> {
         for (node, controller) in &mut self.controllers {
-            if let Controller::Runs(child) = controller
+            if let Controller::Running(child) = controller
                 && let Some(status) = child.try_wait()?
             {
-                bail!("controller {node} ended by itself: {status}");
+                bail!("controller {node} exited unexpectedly: {status}");
             }
         }
         if let Some(status) = self.devices.try_wait()? {
-            bail!("the devices ended by themselves: {status}");
+            bail!("the devices exited unexpectedly: {status}");
         }
         Ok(())
     }
 
-    /// SIGKILL for a controller. False if it is dead, or another one still is: two dead ones of three stop the kitchen.
+    /// Kills a controller (SIGKILL). Returns false if it or another controller is already dead, because the kitchen can't work with only
+    /// one of its three controllers.
     pub fn kill(&mut self, node: u64) -> Result<bool> {
         let some_dead = self.controllers.values().any(|c| matches!(c, Controller::Dead { .. }));
-        let Some(Controller::Runs(child)) = self.controllers.get_mut(&node) else { return Ok(false) };
+        let Some(Controller::Running(child)) = self.controllers.get_mut(&node) else { return Ok(false) };
         if some_dead {
             return Ok(false);
         }
-        child.start_kill().with_context(|| format!("kill controller {node}"))?;
+        child.start_kill().with_context(|| format!("can't kill controller {node}"))?;
         self.controllers.insert(node, Controller::Dead { since: Instant::now() });
         Ok(true)
     }
 
-    /// SIGKILL for all controllers at once.
+    /// Kills all controllers at the same time (SIGKILL).
     pub fn kill_all(&mut self) -> Result<()> {
         for (node, controller) in &mut self.controllers {
-            if let Controller::Runs(child) = controller {
-                child.start_kill().with_context(|| format!("kill controller {node}"))?;
+            if let Controller::Running(child) = controller {
+                child.start_kill().with_context(|| format!("can't kill controller {node}"))?;
             }
             *controller = Controller::Dead { since: Instant::now() };
         }
         Ok(())
     }
 
-    /// Starts a killed controller again, without waiting for anything but its end.
+    /// Restarts a killed controller immediately.
     pub fn restart(&mut self, node: u64) -> Result<()> {
-        let (config, log) = self.configs.get(&node).context("the node is none of ours")?;
-        self.controllers.insert(node, Controller::Runs(controller(config, log)?));
+        let (config, log) = self.configs.get(&node).context("the node does not belong to this site")?;
+        self.controllers.insert(node, Controller::Running(controller(config, log)?));
         Ok(())
     }
 
-    /// Starts again what has been dead for long enough, also what somebody else killed: that is what a demo is for.
+    /// Restarts each killed controller after `RESTART_DELAY`, even if a user of the demo killed it.
     pub fn revive(&mut self) -> Result<()> {
         for state in self.controllers.values_mut() {
-            if let Controller::Runs(child) = state
+            if let Controller::Running(child) = state
                 && child.try_wait()?.is_some_and(|status| status.signal().is_some())
             {
                 *state = Controller::Dead { since: Instant::now() };
             }
         }
         for (node, state) in &mut self.controllers {
-            if matches!(state, Controller::Dead { since } if since.elapsed() >= DEAD) {
+            if matches!(state, Controller::Dead { since } if since.elapsed() >= RESTART_DELAY) {
                 let (config, log) = &self.configs[node];
-                *state = Controller::Runs(controller(config, log)?);
+                *state = Controller::Running(controller(config, log)?);
             }
         }
         self.check()
     }
 
-    /// Asks every process to end, and waits.
+    /// Stops all processes gracefully.
     pub async fn stop(&mut self) {
         let running = self.controllers.values_mut().filter_map(|c| match c {
-            Controller::Runs(child) => Some(child),
+            Controller::Running(child) => Some(child),
             Controller::Dead { .. } => None,
         });
-        end(&mut running.chain([&mut self.devices]).collect::<Vec<_>>()).await;
+        terminate(&mut running.chain([&mut self.devices]).collect::<Vec<_>>()).await;
     }
 }
 
-/// Asks processes to end, and waits.
-pub(super) async fn end(children: &mut [&mut Child]) {
+/// Sends SIGTERM to processes and waits for them. Kills those that do not exit in time.
+pub(super) async fn terminate(children: &mut [&mut Child]) {
     for child in children.iter() {
         if let Some(pid) = child.id().and_then(|id| Pid::from_raw(id as i32)) {
             let _ = kill_process(pid, Signal::TERM);
         }
     }
     for child in children {
-        if timeout(PATIENCE, child.wait()).await.is_err() {
+        if timeout(EXIT_LIMIT, child.wait()).await.is_err() {
             let _ = child.kill().await;
         }
     }
 }
 
-/// The program, where this process is another one: a test.
+/// Path of the `brigade` program, if the current process is running another program, such as a test.
 static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
 
-/// Starts this program instead of the running one. The first call counts.
+/// Sets the program to start instead of the current one. Only the first call has an effect.
 pub fn use_program(program: PathBuf) {
     let _ = PROGRAM.set(program);
 }
@@ -153,21 +155,21 @@ fn controller(config: &Path, log: &Path) -> Result<Child> {
     spawn(&["controller".to_owned(), "--config".to_owned(), config.to_string_lossy().into_owned()], log)
 }
 
-/// Starts this same program with other arguments; what it says is appended to a log.
+/// Starts this program with the given arguments, and appends its output to a log.
 fn spawn(args: &[String], log: &Path) -> Result<Child> {
     spawn_with(args, log, &[])
 }
 
-/// The same, with something in its environment.
+/// Like [`spawn`], with additional environment variables.
 pub(super) fn spawn_with(args: &[String], log: &Path, environment: &[(&str, &str)]) -> Result<Child> {
     let program = match PROGRAM.get() {
         Some(program) => program.clone(),
-        None => std::env::current_exe().context("where is this program?")?,
+        None => std::env::current_exe().context("can't find the path of this program")?,
     };
     let open = || std::fs::OpenOptions::new().create(true).append(true).open(log);
     let log_file = || open().with_context(|| format!("log {}", log.display()));
     let mut command = Command::new(program);
     command.envs(environment.iter().copied());
     command.args(args).stdin(Stdio::null()).stdout(log_file()?).stderr(log_file()?).kill_on_drop(true);
-    command.spawn().with_context(|| format!("start brigade {}", args[0]))
+    command.spawn().with_context(|| format!("can't start brigade {}", args[0]))
 }

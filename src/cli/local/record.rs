@@ -1,4 +1,4 @@
-//! The devices' own record of what they physically did, and what is counted from it. Pure functions over lines of JSON.
+//! The devices' own record of their physical actions, and figures computed from it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -8,18 +8,17 @@ use anyhow::{Context, Result};
 use crate::history::DeviceFact;
 use crate::kitchen::PizzaId;
 
-/// The record.
 #[derive(Debug, Default)]
 pub struct Record(Vec<DeviceFact>);
 
 impl Record {
-    /// Reads the record. A last line that is cut off is left out.
+    /// Reads the record. An incomplete last line is ignored.
     pub fn read(path: &Path) -> Result<Self> {
         let text = std::fs::read_to_string(path).with_context(|| format!("record {}", path.display()))?;
         Ok(Self::of(&text))
     }
 
-    /// The record in this text.
+    /// Parses a record.
     pub fn of(text: &str) -> Self {
         Self(text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect())
     }
@@ -29,7 +28,7 @@ impl Record {
         self.0.iter().filter(move |f| f.event == event).filter_map(named)
     }
 
-    /// How often each item was packed, without pizzas that burnt, fell or were rejected: (order number, item) → times.
+    /// Counts how often each item was packed, by order number and item. Ignores pizzas that burnt, fell or were rejected.
     pub fn delivered(&self) -> BTreeMap<(u64, u16), usize> {
         let unfit = self.unfit();
         let mut items: BTreeMap<(u64, u16), usize> = BTreeMap::new();
@@ -39,23 +38,23 @@ impl Record {
         items
     }
 
-    /// Pizzas that a device recorded as burnt, dropped or rejected.
+    /// Returns the pizzas that a device recorded as burnt, dropped or rejected.
     pub fn unfit(&self) -> BTreeSet<PizzaId> {
         self.0.iter().filter(|fact| fact.is_unfit()).filter_map(|fact| fact.pizza.as_deref()?.parse().ok()).collect()
     }
 
-    /// Pizzas that stayed in a hot oven past their window.
+    /// Counts the pizzas that stayed in a hot oven beyond their window.
     pub fn burnt(&self) -> usize {
         self.pizzas("burnt").map(|(pizza, _)| pizza).collect::<BTreeSet<_>>().len()
     }
 
-    /// Pizzas begun as a second or later generation of their item.
+    /// Counts the pizzas that were started to replace an earlier pizza of the same item.
     pub fn remade(&self) -> usize {
         let remade = self.pizzas("started").filter(|(pizza, _)| pizza.generation > 0);
         remade.map(|(pizza, _)| pizza).collect::<BTreeSet<_>>().len()
     }
 
-    /// Attempts that more than one start is recorded for, and items that were delivered more than once.
+    /// Counts the attempts with more than one recorded start, and the items that were delivered more than once.
     pub fn made_twice(&self) -> usize {
         let mut starts: BTreeMap<(&str, u32), usize> = BTreeMap::new();
         for fact in self.0.iter().filter(|f| f.event == "started") {
@@ -67,17 +66,18 @@ impl Record {
         doubled + self.delivered().values().filter(|n| **n > 1).count()
     }
 
-    /// How often something was put where another thing lay. The simulated world keeps them apart: who runs into something fails as BLOCKED.
+    /// Counts how often a device tried to put something in an occupied place. The simulated world prevents the collision, and the action
+    /// fails with the code BLOCKED.
     pub fn collisions(&self) -> usize {
         self.0.iter().filter(|f| f.event == "failed" && f.code.as_deref() == Some("BLOCKED")).count()
     }
 
-    /// When the last pizza was packed.
+    /// Returns the time at which the last pizza was packed.
     pub fn last_packed_ms(&self) -> Option<u64> {
         self.pizzas("packed").map(|(_, at)| at).max()
     }
 
-    /// From each kill to the first instruction of a later tenure that a device took, in milliseconds. A question is no instruction.
+    /// Returns the time from each kill until a device accepted the first instruction of a later tenure, in milliseconds. Ignores queries.
     pub fn failovers_ms(&self, kills: &[u64]) -> Vec<u64> {
         let instructed = |f: &&DeviceFact| {
             f.event == "instructed" && !matches!(f.op.as_deref(), Some("state.get" | "facts.get") | None)
@@ -110,7 +110,7 @@ mod tests {
         {"t_ms":61,"device":"oven1","event":"bur"#;
 
     #[test]
-    fn who_runs_into_something_has_collided() {
+    fn only_failures_with_code_blocked_count_as_collisions() {
         let fact = |event: &str, code: &str| {
             format!(r#"{{"t_ms":1,"device":"robot1","event":"{event}","pizza":"1.0.0","code":"{code}"}}"#)
         };
@@ -120,13 +120,13 @@ mod tests {
     }
 
     #[test]
-    fn the_record_counts_what_physically_happened() {
+    fn record_counts_burnt_remade_and_duplicate_pizzas() {
         let record = Record::of(RECORD);
-        assert_eq!(record.made_twice(), 1, "two robots made the same attempt");
+        assert_eq!(record.made_twice(), 1, "two robots executed the same attempt");
         assert_eq!(record.burnt(), 1);
         assert_eq!(record.remade(), 1);
         assert_eq!(record.delivered(), BTreeMap::from([((1, 0), 1)]), "a rejected pizza is not delivered");
         assert_eq!(record.last_packed_ms(), Some(50));
-        assert_eq!(record.failovers_ms(&[10]), vec![20], "a question is no instruction");
+        assert_eq!(record.failovers_ms(&[10]), vec![20], "queries do not count");
     }
 }

@@ -1,4 +1,4 @@
-//! The menu: built in, the reference set, or a file.
+//! The menu for a simulation: the built-in menu, the reference set, or recipes from a file.
 
 use anyhow::{Context, Result, bail};
 use serde::Deserialize;
@@ -7,20 +7,20 @@ use crate::kitchen::Recipe;
 use crate::kitchen::recipe::built_in_menu;
 use crate::simulate::arrivals::reference_menu;
 
-/// So many pizzas has the reference set.
+/// Number of pizzas in the reference set.
 const REFERENCE: usize = 150;
 
-/// Where recipes come from.
+/// Source of the recipes.
 pub enum Menu {
-    /// What a new kitchen starts with.
+    /// The menu that a new kitchen starts with.
     BuiltIn,
-    /// Drawn from the seed of each run.
+    /// Random recipes, derived from each run's seed.
     Reference,
-    /// As given.
+    /// Recipes from a file or a kitchen.
     Given(Vec<Recipe>),
 }
 
-/// A file with recipes. It may be the configuration of a controller: whatever else stands there is left alone.
+/// File with recipes. It can be a controller's configuration, because other sections are ignored.
 #[derive(Deserialize)]
 struct File {
     menu: Section,
@@ -32,26 +32,27 @@ struct Section {
 }
 
 impl Menu {
-    /// By its word, or from the file of this name.
+    /// Returns the menu with the given name, or reads it from the file with this path.
     pub fn read(name: &str) -> Result<Self> {
         match name {
             "built-in" => Ok(Self::BuiltIn),
             "reference" => Ok(Self::Reference),
             path => {
-                let help = "--menu is built-in, reference, or a file";
-                let text = std::fs::read_to_string(path).with_context(|| format!("the menu {path} ({help})"))?;
+                let help = "--menu must be built-in, reference or a file";
+                let text =
+                    std::fs::read_to_string(path).with_context(|| format!("can't read the menu {path} ({help})"))?;
                 Self::parse(&text).with_context(|| format!("the menu {path}"))
             }
         }
     }
 
     fn parse(text: &str) -> Result<Self> {
-        let file: File =
-            toml::from_str(text).context("recipes stand there as [[menu.recipes]], see docs/CONFIGURATION.md")?;
+        let file: File = toml::from_str(text)
+            .context("recipes must be written as [[menu.recipes]]; see docs/reference/configuration.md")?;
         Self::given(file.menu.recipes)
     }
 
-    /// These recipes, if a kitchen can cook by them.
+    /// Returns a menu with the given recipes, or an error if any of them is invalid.
     pub fn given(recipes: Vec<Recipe>) -> Result<Self> {
         if recipes.is_empty() {
             bail!("it has no recipes");
@@ -59,13 +60,13 @@ impl Menu {
         for (n, recipe) in recipes.iter().enumerate() {
             recipe.check()?;
             if recipes[..n].iter().any(|r| r.id == recipe.id) {
-                bail!("{} stands there twice", recipe.id);
+                bail!("{} is listed twice", recipe.id);
             }
         }
         Ok(Self::Given(recipes))
     }
 
-    /// The recipes of a run. `wanted`: the reference set has a recipe for each pizza.
+    /// Returns the recipes for a run. `wanted` is the number of recipes in the reference set, one for each pizza.
     pub fn recipes(&self, wanted: Option<usize>, seed: u64) -> Vec<Recipe> {
         match self {
             Self::BuiltIn => built_in_menu(),
@@ -74,13 +75,13 @@ impl Menu {
         }
     }
 
-    /// For people.
+    /// Returns a description for the report.
     pub fn name(&self) -> String {
         match self {
             Self::BuiltIn => "built-in menu".to_owned(),
             Self::Reference => "reference menu".to_owned(),
-            Self::Given(recipes) if recipes.len() == 1 => "menu of one recipe".to_owned(),
-            Self::Given(recipes) => format!("menu of {} recipes", recipes.len()),
+            Self::Given(recipes) if recipes.len() == 1 => "menu with one recipe".to_owned(),
+            Self::Given(recipes) => format!("menu with {} recipes", recipes.len()),
         }
     }
 }

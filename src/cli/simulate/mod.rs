@@ -1,7 +1,7 @@
-//! `brigade simulate`: what a line of devices would make of a menu and of orders, in virtual time, with the scheduler of the real kitchen.
+//! `brigade simulate`: simulates a line of devices with a menu and orders, in virtual time and with a real kitchen's scheduler.
 //!
-//! For people who plan a kitchen: several lines and policies side by side, a picture of who did what when, and the orders of a real
-//! kitchen cooked again on another line. Nothing here starts a replica or a device; see `crate::simulate`.
+//! It helps to plan a kitchen: it compares lines and policies, draws the work of every device, and can replay a real kitchen's orders on
+//! another line. It does not start any replicas or devices; see `crate::simulate`.
 
 mod args;
 mod menu;
@@ -24,13 +24,13 @@ use menu::Menu;
 use orders::Orders;
 use show::{Report, Run};
 
-/// The exit code for a kitchen that does not answer.
+/// Exit code for a kitchen that does not respond.
 const UNREACHABLE: u8 = 3;
 
-/// So many seeds where chance decides and nobody says how many.
+/// Default number of seeds if the result depends on chance.
 const SEEDS: u64 = 10;
 
-/// Everything that is to be run.
+/// Parameters for all runs of one command.
 pub struct Scenario {
     lines: Vec<LinePlan>,
     policies: Vec<Policy>,
@@ -39,7 +39,7 @@ pub struct Scenario {
     seeds: std::ops::Range<u64>,
 }
 
-/// Simulates. Exit code 1 for a file that can't be used, 3 for a kitchen that does not answer.
+/// Runs the simulation. Exit codes: 1 for a file that can't be used, 3 for a kitchen that does not respond.
 pub async fn run(args: Args) -> ExitCode {
     let scenario = match scenario(&args).await {
         Ok(scenario) => scenario,
@@ -66,21 +66,21 @@ async fn scenario(args: &Args) -> Result<Scenario> {
             (menu, orders)
         }
     };
-    // One run of two hours is what luck made of it.
-    let is_chance = args.leaves_to_chance() || matches!(menu, Menu::Reference) || matches!(orders, Orders::AtRate(_));
-    let count = args.seeds.unwrap_or(if is_chance { SEEDS } else { 1 });
+    // The result of a single two-hour run depends too much on chance.
+    let is_random = args.varies_with_seed() || matches!(menu, Menu::Reference) || matches!(orders, Orders::AtRate(_));
+    let count = args.seeds.unwrap_or(if is_random { SEEDS } else { 1 });
     let seeds = args.seed..args.seed.saturating_add(count);
     Ok(Scenario { lines, policies: args.policies(), menu, orders, seeds })
 }
 
 fn simulate(args: &Args, scenario: &Scenario) -> Result<()> {
     let mut report = Report::new(args, scenario);
-    cook(args, scenario, &mut report)?;
+    simulate_all(args, scenario, &mut report)?;
     Ok(report.print(args.json)?)
 }
 
-/// All runs, one after the other.
-fn cook(args: &Args, scenario: &Scenario, report: &mut Report) -> Result<()> {
+/// Simulates all runs, one after another.
+fn simulate_all(args: &Args, scenario: &Scenario, report: &mut Report) -> Result<()> {
     let progress = Progress::of(args, scenario)?;
     let mut svg = args.svg.as_deref();
     for (line, policy, seed) in scenario.runs() {
@@ -91,7 +91,7 @@ fn cook(args: &Args, scenario: &Scenario, report: &mut Report) -> Result<()> {
         progress.run_ended(&plan);
         if let Some(path) = svg.take() {
             let drawn = picture::svg(&title(line, policy, seed), &plan, &outcome);
-            std::fs::write(path, drawn).with_context(|| format!("the picture {}", path.display()))?;
+            std::fs::write(path, drawn).with_context(|| format!("can't write the picture {}", path.display()))?;
         }
         report.add(Run::new(line, policy, seed, outcome, took));
     }
@@ -115,19 +115,19 @@ fn title(line: LinePlan, policy: Policy, seed: u64) -> String {
     format!("Line {line}, N-1 policy {}, seed {seed}", policy.as_str())
 }
 
-/// The plan of one run.
+/// Returns the plan for one run.
 fn plan(args: &Args, scenario: &Scenario, line: LinePlan, policy: Policy, seed: u64) -> Result<Plan> {
-    let menu: Vec<Recipe> = scenario.menu.recipes(scenario.orders.kinds_wanted(), seed);
+    let menu: Vec<Recipe> = scenario.menu.recipes(scenario.orders.recipes_wanted(), seed);
     let arrivals = scenario.orders.arrivals(&menu, seed)?;
     let settings = Settings {
         n_minus_one: policy.into(),
         promise_ms: args.promise_ms(),
-        // What is asked here is how long it takes, not what would be refused.
+        // Accept every order, because the simulation measures how long the orders take.
         open_pizzas_max: 1_000_000,
         pizzas_per_order_max: 1_000,
         admit_late_ms: 30 * 24 * 3_600_000,
         shelves: (args.shelf > 0)
-            .then(|| ("shelf1".parse().expect("a word is an id"), args.shelf))
+            .then(|| ("shelf1".parse().expect("shelf1 is a valid ID"), args.shelf))
             .into_iter()
             .collect(),
         ..Settings::default()
@@ -137,7 +137,7 @@ fn plan(args: &Args, scenario: &Scenario, line: LinePlan, policy: Policy, seed: 
     Ok(Plan { arrivals, settings, failures, noise_permille, seed, ..Plan::new(line, menu) })
 }
 
-/// How far all runs together are, in pizzas. For people: on standard error, and hidden where that is no terminal.
+/// Total progress of all runs, in pizzas. The bar is printed to standard error, and hidden if that is not a terminal.
 struct Progress(ProgressBar, std::cell::Cell<u64>);
 
 impl Progress {
@@ -165,7 +165,7 @@ fn pizzas(plan: &Plan) -> u64 {
     plan.arrivals.iter().map(|a| a.items.len() as u64).sum()
 }
 
-/// What a run is measured in where several are averaged.
+/// Returns the mean of a figure over several runs.
 fn mean(runs: &[Run], of: impl Fn(&Outcome) -> f64) -> f64 {
     runs.iter().map(|run| of(&run.outcome)).sum::<f64>() / runs.len().max(1) as f64
 }

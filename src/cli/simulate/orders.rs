@@ -1,4 +1,4 @@
-//! Which orders come, and when.
+//! Source and arrival times of the simulated orders.
 
 use anyhow::{Context, Result, bail};
 
@@ -11,29 +11,30 @@ use crate::simulate::plan::Arrival;
 use super::args::Args;
 use super::menu::Menu;
 
-/// Without a rate, so many per cent of what the first line can keep up.
+/// Default order rate, as a percentage of the highest rate that the first line can sustain.
 const LOAD_PERCENT: f64 = 80.0;
 
-/// Where orders come from.
+/// Source of the orders.
 pub enum Orders {
-    /// So many pizzas at the start.
+    /// The given number of pizzas, all ordered at the start.
     AtOnce(usize),
-    /// Drawn from the seed of each run.
+    /// Random orders at the given rate, derived from each run's seed.
     AtRate(Rate),
-    /// A file, as text.
+    /// Orders from a file, with the file's path and text.
     Text { path: String, text: String },
-    /// What a real kitchen was asked for.
+    /// Orders from a real kitchen.
     Replay(Vec<Arrival>),
 }
 
 impl Orders {
-    /// As the command line says.
+    /// Selects the source from the arguments.
     pub fn of(args: &Args, menu: &Menu, line: LinePlan) -> Result<Self> {
         if let Some(pizzas) = args.at_once {
             return Ok(Self::AtOnce(pizzas as usize));
         }
         if let Some(path) = &args.orders {
-            let text = std::fs::read_to_string(path).with_context(|| format!("the orders {}", path.display()))?;
+            let text =
+                std::fs::read_to_string(path).with_context(|| format!("can't read the orders {}", path.display()))?;
             return Ok(Self::Text { path: path.display().to_string(), text });
         }
         let kept_up = limit_per_hour(&menu.recipes(None, args.seed), line);
@@ -45,7 +46,7 @@ impl Orders {
         }))
     }
 
-    /// The orders of a run.
+    /// Returns the orders for a run.
     pub fn arrivals(&self, menu: &[Recipe], seed: u64) -> Result<Vec<Arrival>> {
         let arrivals = match self {
             Self::AtOnce(pizzas) => at_once(menu, *pizzas, None),
@@ -54,36 +55,39 @@ impl Orders {
             Self::Replay(arrivals) => arrivals.clone(),
         };
         if arrivals.is_empty() {
-            bail!("no order comes: use a higher --rate, more --hours, or a file that has some");
+            bail!("there are no orders: use a higher --rate, more --hours, or a file with orders");
         }
         Ok(arrivals)
     }
 
-    /// How many recipes the reference set should have.
-    pub fn kinds_wanted(&self) -> Option<usize> {
+    /// Returns the number of recipes that the reference set should have.
+    pub fn recipes_wanted(&self) -> Option<usize> {
         match self {
             Self::AtOnce(pizzas) => Some(*pizzas),
             Self::AtRate(_) | Self::Text { .. } | Self::Replay(_) => None,
         }
     }
 
-    /// For people.
+    /// Returns a description for the report.
     pub fn name(&self) -> String {
         match self {
-            Self::AtOnce(pizzas) => format!("{pizzas} pizzas at once"),
+            Self::AtOnce(pizzas) => format!("{pizzas} pizzas ordered at the start"),
             Self::AtRate(rate) => {
                 let hours = rate.span_ms as f64 / 3_600_000.0;
-                let peak =
-                    if rate.peak == 1.0 { String::new() } else { format!(", {} times in the middle", rate.peak) };
+                let peak = if rate.peak == 1.0 {
+                    String::new()
+                } else {
+                    format!(", multiplied by {} in the middle third", rate.peak)
+                };
                 format!("{:.0} pizzas/h for {hours} h{peak}", rate.pizzas_per_hour)
             }
-            Self::Text { path, .. } => format!("orders of {path}"),
-            Self::Replay(arrivals) => format!("{} orders of a real kitchen", arrivals.len()),
+            Self::Text { path, .. } => format!("orders from {path}"),
+            Self::Replay(arrivals) => format!("{} orders from a real kitchen", arrivals.len()),
         }
     }
 }
 
-/// What a line can keep up, in pizzas an hour.
+/// Returns the highest rate that a line can sustain, in pizzas per hour.
 fn limit_per_hour(mix: &[Recipe], line: LinePlan) -> f64 {
     let line = Line { before: line.before, slots: line.ovens * line.slots_per_oven, after: line.after };
     steady_rate(&mix.iter().collect(), line).map_or(0.0, |rate| rate.milli_per_hour as f64 / 1_000.0)

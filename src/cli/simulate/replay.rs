@@ -1,4 +1,4 @@
-//! The orders of a real kitchen, as its API lists them: from a file, or page by page from a replica.
+//! Reads a real kitchen's orders from a file, or page by page from a replica. The file has the format of the kitchen's API.
 
 use std::time::Duration;
 
@@ -13,25 +13,25 @@ use crate::tls::Dialer;
 use super::super::ctl::token;
 use super::menu::Menu;
 
-/// The largest page that the API gives.
+/// Maximum page size of the API.
 const PAGE: usize = 500;
 
-/// Nobody answers at this address.
+/// No replica responds at this address.
 #[derive(Debug, thiserror::Error)]
-#[error("{base} does not answer (use the address of a replica, as in http://127.0.0.1:7401)")]
+#[error("{base} does not respond (use the address of a replica, such as http://127.0.0.1:7401)")]
 pub struct Unreachable {
     base: String,
     source: reqwest::Error,
 }
 
-/// A page of orders, as `GET /v1/orders` answers.
+/// Page of orders, as returned by `GET /v1/orders`.
 #[derive(Deserialize)]
 struct Page {
     items: Vec<Order>,
     next: Option<String>,
 }
 
-/// What counts of an order.
+/// Members of an order that the simulation needs.
 #[derive(Deserialize)]
 struct Order {
     id: String,
@@ -44,13 +44,14 @@ struct Order {
     promised_at: Option<String>,
 }
 
-/// The menu of a kitchen, as `GET /v1/recipes` answers.
+/// Menu of a kitchen, as returned by `GET /v1/recipes`.
 #[derive(Deserialize)]
 struct Recipes {
     items: Vec<Recipe>,
 }
 
-/// The orders of a file or a replica (with the token of BRIGADE_TOKEN, where it asks for one), and the menu: the one that was named, or the kitchen's own, or for a file the built-in one.
+/// Reads orders from a file or a replica, and returns them with a menu. If `named` is None, this is the replica's menu or, for a file, the
+/// built-in menu. Requests to a replica use the token in BRIGADE_TOKEN.
 pub async fn read(from: &str, named: Option<Menu>) -> Result<(Menu, Vec<Arrival>)> {
     let (menu, orders) = match from.starts_with("http://") || from.starts_with("https://") {
         true => {
@@ -63,7 +64,7 @@ pub async fn read(from: &str, named: Option<Menu>) -> Result<(Menu, Vec<Arrival>
             (menu, replica.orders().await?)
         }
         false => {
-            let text = std::fs::read_to_string(from).with_context(|| format!("the orders {from}"))?;
+            let text = std::fs::read_to_string(from).with_context(|| format!("can't read the orders {from}"))?;
             let orders = from_json(&text).with_context(|| format!("the orders {from}"))?;
             (named.unwrap_or(Menu::BuiltIn), orders)
         }
@@ -72,30 +73,32 @@ pub async fn read(from: &str, named: Option<Menu>) -> Result<(Menu, Vec<Arrival>
     Ok((menu, arrivals))
 }
 
-/// Pages as the API answers them, one after the other.
+/// Parses a sequence of pages in the API's format.
 fn from_json(text: &str) -> Result<Vec<Order>> {
     let mut orders = Vec::new();
     let mut next = None;
     for page in serde_json::Deserializer::from_str(text).into_iter::<Page>() {
-        let page = page.context("pages stand there as GET /v1/orders?status=all answers them: {\"items\": […]}")?;
+        let page = page.context("the file must contain responses to GET /v1/orders?status=all: {\"items\": […]}")?;
         orders.extend(page.items);
         next = page.next;
     }
     if let Some(next) = next {
-        eprintln!("brigade: the last page says that more orders follow (cursor {next}); they are missing here");
+        eprintln!("brigade: the file is incomplete: orders after cursor {next} are missing");
     }
     Ok(orders)
 }
 
-/// What was ordered, from the first order on. What was cancelled is left out: nobody knows what of it was made.
+/// Converts orders to arrivals, with times relative to the first order. Skips cancelled orders, because it is unknown which of their pizzas
+/// were made.
 fn arrivals(orders: Vec<Order>, menu: &[Recipe]) -> Result<Vec<Arrival>> {
     let mut arrivals = Vec::new();
     for order in orders.into_iter().filter(|o| o.status != "CANCELLED") {
         let unknown = order.items.iter().find(|item| menu.iter().all(|r| r.id != **item));
         if let Some(item) = unknown {
-            bail!("order {} has {item}, which is not on the menu: name a --menu that has it", order.id);
+            bail!("order {} contains {item}, which is not on the menu: use a --menu that contains it", order.id);
         }
-        let wall = |text: &str| wall_ms(text).ok_or_else(|| anyhow!("order {}: {text:?} is no time in UTC", order.id));
+        let wall =
+            |text: &str| wall_ms(text).ok_or_else(|| anyhow!("order {}: {text:?} is not a time in UTC", order.id));
         let placed = wall(&order.placed_at)?;
         let promised = order.promised_at.as_deref().map(wall).transpose()?;
         let promise_ms = promised.map(|at| at.saturating_sub(placed)).filter(|ms| *ms > 0);
@@ -116,11 +119,12 @@ impl Replica {
     fn new(base: &str, token: Option<&str>) -> Self {
         let http = Dialer::plain().http().connect_timeout(Duration::from_secs(2));
         let http = http.default_headers(token::headers(token));
-        let http = http.timeout(Duration::from_secs(40)).build().expect("a plain client needs nothing that can fail");
+        let http =
+            http.timeout(Duration::from_secs(40)).build().expect("a client with fixed options can always be built");
         Self { base: base.trim_end_matches('/').to_owned(), http }
     }
 
-    /// All orders, the oldest first: their numbers grow, so that no page skips or repeats one.
+    /// Returns all orders, oldest first. Order numbers always increase, so no page skips or repeats an order.
     async fn orders(&self) -> Result<Vec<Order>> {
         let mut orders = Vec::new();
         let mut cursor = String::new();
@@ -142,13 +146,14 @@ impl Replica {
         let status = answer.status();
         let text = answer.text().await.with_context(|| url.clone())?;
         if !status.is_success() {
-            bail!("{url} answers {status}: {}", text.chars().take(300).collect::<String>());
+            bail!("{url} returned {status}: {}", text.chars().take(300).collect::<String>());
         }
-        serde_json::from_str(&text).with_context(|| format!("{url} does not answer as a replica does"))
+        serde_json::from_str(&text)
+            .with_context(|| format!("invalid response from {url}: check that this is a replica"))
     }
 }
 
-/// Milliseconds since 1970 of a time as the API writes it, `2026-07-28T12:34:56.789Z`.
+/// Parses a time in the API's format, `2026-07-28T12:34:56.789Z`, into milliseconds since 1970.
 fn wall_ms(text: &str) -> Option<u64> {
     let (date, time) = text.strip_suffix('Z')?.split_once('T')?;
     let numbers = |text: &str, by: char| text.split(by).map(|n| n.parse::<u64>().ok()).collect::<Option<Vec<_>>>();
@@ -163,7 +168,7 @@ fn wall_ms(text: &str) -> Option<u64> {
     Some(days(year, month, day) * 86_400_000 + (hours * 3_600 + minutes * 60 + seconds) * 1_000 + ms)
 }
 
-/// Days since 1970-01-01. Howard Hinnant, "chrono-compatible low-level date algorithms", days_from_civil.
+/// Returns the number of days since 1970-01-01. Source: Howard Hinnant, "chrono-compatible low-level date algorithms", days_from_civil.
 fn days(year: u64, month: u64, day: u64) -> u64 {
     let year = if month <= 2 { year - 1 } else { year };
     let (era, year_of_era) = (year / 400, year % 400);
@@ -177,7 +182,7 @@ mod tests {
     use crate::kitchen::recipe::built_in_menu;
 
     #[test]
-    fn times_of_the_api_are_read_and_others_refused() {
+    fn wall_ms_parses_only_api_times() {
         assert_eq!(wall_ms("1970-01-01T00:00:00.000Z"), Some(0));
         assert_eq!(wall_ms("2000-02-29T00:00:00Z"), Some(951_782_400_000));
         assert_eq!(wall_ms("2026-07-28T12:34:56.789Z"), Some(1_785_242_096_789));
@@ -187,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_become_arrivals_from_the_first_order_on() {
+    fn arrivals_start_at_first_order_and_skip_cancelled_orders() {
         let text = r#"
             {"items": [{"id": "b", "number": 9, "status": "READY", "priority": 3, "items": ["funghi", "diavola"],
               "placed_at": "2026-07-28T12:01:00.500Z", "promised_at": "2026-07-28T12:21:00.500Z"}], "next": "9"}
@@ -200,11 +205,11 @@ mod tests {
     }
 
     #[test]
-    fn what_can_not_be_cooked_again_says_what_to_do() {
+    fn unusable_orders_are_rejected_with_hint() {
         let order =
             r#"{"items": [{"id": "a", "items": ["hawaii"], "placed_at": "2026-07-28T12:00:00Z"}], "next": null}"#;
         let wrong = arrivals(from_json(order).unwrap(), &built_in_menu()).unwrap_err();
-        assert!(wrong.to_string().contains("hawaii, which is not on the menu: name a --menu"), "{wrong}");
+        assert!(wrong.to_string().contains("hawaii, which is not on the menu: use a --menu"), "{wrong}");
         assert!(from_json("nonsense").is_err_and(|e| e.to_string().contains("GET /v1/orders")));
     }
 }

@@ -1,4 +1,4 @@
-//! What came of the runs: a table for people, one row for each line and policy, or JSON with all of it.
+//! Results of the runs: a table with one row for each line and policy, or JSON with all details.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -12,7 +12,6 @@ use crate::simulate::{LinePlan, Outcome};
 use super::args::{Args, Policy};
 use super::{Scenario, mean};
 
-/// One run.
 pub struct Run {
     line: LinePlan,
     policy: Policy,
@@ -27,13 +26,13 @@ impl Run {
     }
 }
 
-/// All runs, and what they had in common.
+/// All runs, with their common parameters.
 pub struct Report {
     about: About,
     runs: Vec<Run>,
 }
 
-/// What all runs have in common.
+/// Parameters that all runs have in common.
 #[derive(Serialize)]
 struct About {
     menu: String,
@@ -44,7 +43,7 @@ struct About {
     seeds: Vec<u64>,
 }
 
-/// Means over the seeds of one line and policy. Spans in milliseconds.
+/// Means over all seeds for one line and policy. Times are in milliseconds.
 #[derive(Debug, Serialize)]
 pub struct Row {
     line: String,
@@ -67,11 +66,11 @@ pub struct Row {
     promises_kept_percent: f64,
     device_failures: f64,
     busy_percent: BTreeMap<&'static str, f64>,
-    /// Kitchen time over time on this machine: the only figure that differs from one time to the next.
+    /// Simulated time divided by real time. This is the only figure that changes when a run is repeated.
     times_real_time: f64,
 }
 
-/// A run as JSON.
+/// A run, as written to JSON.
 #[derive(Serialize)]
 struct RunView<'a> {
     policy: &'static str,
@@ -79,7 +78,7 @@ struct RunView<'a> {
     #[serde(flatten)]
     outcome: &'a Outcome,
     order_results: &'a [OrderResult],
-    /// Every task of the first run.
+    /// All tasks. Included only for the first run.
     #[serde(skip_serializing_if = "Option::is_none")]
     tasks: Option<&'a [Span]>,
 }
@@ -116,7 +115,7 @@ impl Report {
         self.runs.push(run);
     }
 
-    /// To standard output. A reader that has seen enough, as `head` has, is no failure.
+    /// Prints the report to standard output. A closed pipe (`| head`) is not an error.
     pub fn print(&self, is_json: bool) -> io::Result<()> {
         let text = if is_json { self.json() + "\n" } else { self.text() };
         match io::stdout().write_all(text.as_bytes()) {
@@ -125,7 +124,7 @@ impl Report {
         }
     }
 
-    /// One row for each line and policy: their runs came one after the other.
+    /// Returns one row for each line and policy. Runs with the same line and policy must be adjacent.
     fn rows(&self) -> Vec<Row> {
         self.runs.chunk_by(|a, b| (a.line, a.policy) == (b.line, b.policy)).map(Row::of).collect()
     }
@@ -133,7 +132,7 @@ impl Report {
     pub fn json(&self) -> String {
         let runs = self.runs.iter().enumerate().map(|(n, run)| RunView::of(run, n == 0)).collect();
         let all = Everything { about: &self.about, rows: self.rows(), runs };
-        serde_json::to_string(&all).expect("what is counted has text keys")
+        serde_json::to_string(&all).expect("a result can be written as JSON")
     }
 
     pub fn text(&self) -> String {
@@ -141,10 +140,10 @@ impl Report {
         let mut text = format!("{}\n\n", self.about.sentence());
         text += &table(rows.iter().map(Row::cells));
         if rows.iter().any(|row| row.burnt > 0.0) && !self.about.has_failures() && self.about.noise_percent == 0.0 {
-            text += "\nPizzas burnt although nothing failed: this line is too narrow for its ovens, or the window too short.\n";
+            text += "\nSome pizzas burnt although no device failed: the line has too few robots for its ovens, or the recipes' window is too short.\n";
         }
         if let Some((row, why)) = self.refusal(&rows) {
-            text += &format!("\n{}: orders were refused, the first one because {why}\n", row.line);
+            text += &format!("\n{}: some orders were refused. Reason for the first refusal: {why}\n", row.line);
         }
         text
     }
@@ -164,10 +163,10 @@ impl About {
     fn sentence(&self) -> String {
         let mut parts = vec![format!("{}, {}", self.orders, self.menu)];
         if self.noise_percent > 0.0 {
-            parts.push(format!("times vary by {} %", self.noise_percent));
+            parts.push(format!("times vary by up to {}%", self.noise_percent));
         }
-        parts.extend(self.robots_mtbf_min.map(|min| format!("each robot fails every {min} min")));
-        parts.extend(self.ovens_mtbf_min.map(|min| format!("each oven fails every {min} min")));
+        parts.extend(self.robots_mtbf_min.map(|min| format!("each robot fails every {min} min on average")));
+        parts.extend(self.ovens_mtbf_min.map(|min| format!("each oven fails every {min} min on average")));
         match self.seeds.as_slice() {
             [seed] => parts.push(format!("seed {seed}")),
             [first, .., last] => parts.push(format!("means over seeds {first} to {last}")),
@@ -177,7 +176,7 @@ impl About {
     }
 }
 
-/// Units stand in the cells.
+/// Names of the columns. The cells contain the units.
 const HEAD: [&str; 14] = [
     "LINE",
     "N-1",
@@ -229,7 +228,7 @@ impl Row {
     fn cells(&self) -> [String; HEAD.len()] {
         let of_packed = |count: f64| match count {
             0.0 => "0".to_owned(),
-            count => format!("{} ({:.1} %)", short(count), 100.0 * count / self.packed.max(1.0)),
+            count => format!("{} ({:.1}%)", short(count), 100.0 * count / self.packed.max(1.0)),
         };
         let packed = match self.packed == self.ordered_pizzas {
             true => short(self.packed),
@@ -247,16 +246,16 @@ impl Row {
             format!("{:.3}", self.makespan_by_bound),
             format!("{:.1}/h", self.pizzas_per_hour),
             format!("{:.1}/h", self.limit_per_hour),
-            format!("{}, one more +{:.0} %", self.bottleneck, self.one_more_gives_percent),
+            format!("{}, one more +{:.0}%", self.bottleneck, self.one_more_gives_percent),
             format!("{} / {} min", minutes(self.flow_p50_ms), minutes(self.flow_p95_ms)),
-            format!("{:.0} %", self.promises_kept_percent),
-            format!("{:.0}/{:.0}/{:.0} %", busy("before"), busy("ovens"), busy("after")),
+            format!("{:.0}%", self.promises_kept_percent),
+            format!("{:.0}/{:.0}/{:.0}%", busy("before"), busy("ovens"), busy("after")),
             format!("{:.0} x", self.times_real_time),
         ]
     }
 }
 
-/// Aligned plain text, as `brigade ctl` writes it.
+/// Formats aligned plain text, like `brigade ctl`.
 fn table(rows: impl Iterator<Item = [String; HEAD.len()]>) -> String {
     let rows: Vec<[String; HEAD.len()]> = std::iter::once(HEAD.map(str::to_owned)).chain(rows).collect();
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
@@ -268,7 +267,7 @@ fn table(rows: impl Iterator<Item = [String; HEAD.len()]>) -> String {
     rows.iter().map(line).collect()
 }
 
-/// A whole number as one, a mean with a decimal.
+/// Formats a whole number without decimals, and any other number with one decimal.
 fn short(number: f64) -> String {
     if number.fract() == 0.0 { format!("{number:.0}") } else { format!("{number:.1}") }
 }

@@ -19,7 +19,7 @@ fn reported(words: &[&str]) -> Report {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let scenario = runtime.block_on(scenario(&args)).unwrap();
     let mut report = Report::new(&args, &scenario);
-    cook(&args, &scenario, &mut report).unwrap();
+    simulate_all(&args, &scenario, &mut report).unwrap();
     report
 }
 
@@ -28,7 +28,7 @@ fn json(words: &[&str]) -> Value {
 }
 
 #[test]
-fn lines_and_policies_are_compared_each_once() {
+fn lines_and_policies_are_compared_without_duplicates() {
     let args =
         parsed(&["--line", "2/4/2", "--line", "4/4/2", "--compare", "2/4/2,2/5/2", "--policy", "strict,off"]).unwrap();
     let lines: Vec<String> = args.lines().iter().map(ToString::to_string).collect();
@@ -37,7 +37,7 @@ fn lines_and_policies_are_compared_each_once() {
 }
 
 #[test]
-fn wrong_usage_says_what_to_do() {
+fn invalid_arguments_are_rejected_with_hint() {
     let wrong: [(&[&str], &str); 7] = [
         (&["--line", "2/4"], "use before/ovens/after, as in 2/4/2"),
         (&["--line", "0/4/2"], "it needs a robot before"),
@@ -54,24 +54,24 @@ fn wrong_usage_says_what_to_do() {
 }
 
 #[test]
-fn without_any_option_two_hours_at_four_fifths_of_the_limit_are_cooked() {
+fn default_run_has_80_percent_load() {
     let all = json(&[]);
     let row = &all["rows"][0];
     assert_eq!((&row["line"], &row["policy"]), (&"2/4/2".into(), &"strict".into()));
     let (packed, limit) = (row["packed"].as_f64().unwrap(), row["limit_per_hour"].as_f64().unwrap());
     assert_eq!(all["runs"].as_array().unwrap().len(), 10);
-    // Chance gives the mean of ten runs a standard deviation of five pizzas.
-    assert!((packed - 1.6 * limit).abs() < 20.0, "{packed} pizzas at a limit of {limit} an hour");
+    // The mean of ten runs has a standard deviation of five pizzas.
+    assert!((packed - 1.6 * limit).abs() < 20.0, "{packed} pizzas at a limit of {limit} per hour");
     assert_eq!(row["burnt"], 0.0);
 }
 
 #[test]
-fn the_table_has_a_row_for_each_line_and_policy() {
+fn table_has_row_for_each_line_and_policy() {
     let words =
         ["--compare", "3/4/2", "--policy", "strict,off", "--at-once", "12", "--seeds", "2", "--menu", "reference"];
     let text = reported(&words).text();
     let lines: Vec<&str> = text.lines().collect();
-    assert_eq!(lines[0], "12 pizzas at once, reference menu; means over seeds 1 to 2");
+    assert_eq!(lines[0], "12 pizzas ordered at the start, reference menu; means over seeds 1 to 2");
     let rows: Vec<Vec<&str>> = lines[3..].iter().map(|l| l.split_whitespace().take(3).collect()).collect();
     let expected =
         [["2/4/2", "strict", "12"], ["2/4/2", "off", "12"], ["3/4/2", "strict", "12"], ["3/4/2", "off", "12"]];
@@ -80,7 +80,7 @@ fn the_table_has_a_row_for_each_line_and_policy() {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_result_and_another_one_another() {
+fn same_seed_gives_same_result_and_other_seed_differs() {
     let words = ["--hours", "0.5", "--noise", "10", "--robots-mtbf-min", "20", "--seed"];
     let runs = |seed: &str| json(&[&words[..], &[seed]].concat())["runs"].take();
     assert_eq!(runs("7"), runs("7"));
@@ -88,7 +88,7 @@ fn the_same_seed_gives_the_same_result_and_another_one_another() {
 }
 
 #[test]
-fn a_menu_from_a_file_is_cooked_and_its_mistakes_are_named() {
+fn valid_menu_file_is_used_and_invalid_one_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let (menu, orders, svg) = (dir.path().join("menu.toml"), dir.path().join("orders"), dir.path().join("run.svg"));
     let recipe = "[[menu.recipes]]\nid = \"tonno\"\ntitle = \"Tonno\"\nprep_ms = 50000\ntransfer_ms = 8000\nbake_ms = 200000\n\
@@ -104,14 +104,16 @@ fn a_menu_from_a_file_is_cooked_and_its_mistakes_are_named() {
         std::fs::write(dir.path().join(name), text).unwrap();
         format!("{:#}", Menu::read(&path(&dir.path().join(name))).err().unwrap())
     };
-    assert!(wrong("twice", &format!("{recipe}{recipe}")).contains("tonno stands there twice"));
+    assert!(wrong("twice", &format!("{recipe}{recipe}")).contains("tonno is listed twice"));
     assert!(wrong("zero", &recipe.replace("200000", "0")).contains("bake_ms of recipe tonno is 0"));
     assert!(wrong("else", "x = 1").contains("[[menu.recipes]]"));
-    assert!(format!("{:#}", Menu::read("no-such").err().unwrap()).contains("--menu is built-in, reference, or a file"));
+    assert!(
+        format!("{:#}", Menu::read("no-such").err().unwrap()).contains("--menu must be built-in, reference or a file")
+    );
 }
 
 #[test]
-fn the_orders_of_a_real_kitchen_are_cooked_on_another_line() {
+fn real_orders_can_be_replayed_on_another_line() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("orders.json");
     let order = |n: u32| {
@@ -123,14 +125,14 @@ fn the_orders_of_a_real_kitchen_are_cooked_on_another_line() {
     let orders: Vec<String> = (0..6).rev().map(order).collect();
     std::fs::write(&file, format!("{{\"items\": [{}], \"next\": null}}", orders.join(","))).unwrap();
     let all = json(&["--replay", &file.to_string_lossy(), "--line", "2/6/2"]);
-    assert_eq!(all["about"]["orders"], "6 orders of a real kitchen");
+    assert_eq!(all["about"]["orders"], "6 orders from a real kitchen");
     assert_eq!((&all["rows"][0]["line"], &all["rows"][0]["packed"]), (&"2/6/2".into(), &12.0.into()));
     let first = &all["runs"][0]["order_results"][0];
     assert_eq!((&first["placed_at"], &first["promised_at"]), (&0.into(), &1_800_000.into()));
 }
 
 #[test]
-fn a_kitchen_that_does_not_answer_is_told_apart() {
+fn replay_fails_if_kitchen_is_unreachable() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let args = parsed(&["--replay", "http://127.0.0.1:1"]).unwrap();
     let error = runtime.block_on(scenario(&args)).err().unwrap();

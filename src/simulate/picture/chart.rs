@@ -14,7 +14,7 @@ pub struct Row {
     is_first_of_kind: bool,
 }
 
-/// All lanes, also those that never did anything: what stands idle is what a planner looks for.
+/// Returns all lanes, including unused ones, because the chart should also show idle devices.
 pub fn rows(plan: &Plan) -> Vec<Row> {
     let mut rows = Vec::new();
     for (prefix, _, count, lanes) in plan.line.devices() {
@@ -29,7 +29,7 @@ pub fn rows(plan: &Plan) -> Vec<Row> {
     rows
 }
 
-/// Draws the rows and everything that was done.
+/// Draws the rows and all tasks.
 pub fn draw(rows: &[Row], outcome: &Outcome, scale: Scale) -> String {
     let mut drawn = String::new();
     let mut tops = BTreeMap::new();
@@ -42,7 +42,7 @@ pub fn draw(rows: &[Row], outcome: &Outcome, scale: Scale) -> String {
     }
     let at = |span: &Span| tops.get(&(span.device.as_str(), span.lane)).copied();
     drawn.extend(outcome.spans.iter().filter_map(|span| Some(rectangle(span, at(span)?, scale))));
-    // Crosses last, or what the device did next would hide them.
+    // Draw the crosses last, so that later tasks do not hide them.
     let failed = outcome.spans.iter().filter(|span| !span.how.is_empty());
     drawn.extend(failed.filter_map(|span| {
         let (top, x) = (at(span)?, scale.x(span.until));
@@ -55,10 +55,10 @@ fn rectangle(span: &Span, top: f64, scale: Scale) -> String {
     let colour =
         COLOURS.iter().find(|(_, _, jobs)| jobs.contains(&span.job)).map_or("#999999", |(_, colour, _)| colour);
     let (left, right) = (scale.x(span.from), scale.x(span.until));
-    // What took no time is still to be seen.
+    // Tasks that took no time must be visible, too.
     let width = (right - left).max(0.8);
     let failed = !span.how.is_empty();
-    // What is hardly wider than an edge has none, or nothing of its colour would be left.
+    // Narrow rectangles have no edge, because it would hide their colour.
     let edge = match (failed, width > 3.0) {
         (true, _) => FAILED,
         (false, true) => "#ffffff",

@@ -1,4 +1,5 @@
-//! The lower chart: each order where it was ready, as high as it took, and where it would have had to be by its promise.
+//! The lower chart: one point for each order. The horizontal position shows when the order was ready, and the height shows how long it
+//! took. A dash marks the promised time.
 
 use crate::kitchen::Millis;
 
@@ -8,13 +9,13 @@ use super::{FAILED, LEFT, READY, Scale, clock, escaped, line, text};
 const KEPT: &str = "#2f7d32";
 const PROMISE: &str = "#7a7a7a";
 
-/// Draws the chart below this height.
+/// Draws the chart below `top`.
 pub fn draw(outcome: &Outcome, scale: Scale, top: f64) -> String {
     let ready: Vec<(&OrderResult, Millis)> =
         outcome.order_results.iter().filter_map(|o| Some((o, o.ready_at?))).collect();
     let slowest = ready.iter().map(|(o, at)| at - o.placed_at).max().unwrap_or(0);
     let promises = ready.iter().map(|(o, _)| o.promised_at.saturating_sub(o.placed_at));
-    // A promise that is far above all that happened would press the orders to the ground.
+    // Leave out promises far above all actual times, because they would squeeze the orders into the bottom of the chart.
     let shown = promises.filter(|ms| *ms <= 3 * slowest).max().unwrap_or(0);
     let highest = (slowest.max(shown) * 11 / 10).max(60_000);
     let y = |ms: Millis| top + READY * (1.0 - ms as f64 / highest as f64);
@@ -40,7 +41,7 @@ fn caption(outcome: &Outcome, ready: usize) -> String {
     let (kept, all) = (outcome.promises_kept, outcome.orders);
     let never = if ready < all { format!(", {} never ready", all - ready) } else { String::new() };
     format!(
-        "Minutes from an order's arrival until it is ready (green in time, red late, dash: promised): {kept} of {all} in time{never}"
+        "Minutes from an order's arrival until it is ready (green: in time, red: late, dash: promised): {kept} of {all} in time{never}"
     )
 }
 

@@ -12,11 +12,11 @@ fn cooked(line: &str, mtbf_ms: Millis) -> (Plan, Outcome) {
     (plan, outcome)
 }
 
-/// Tags as they open, close or stand alone; panics where one is closed that is not open.
+/// Asserts that every tag is closed in the right order, and that all quotes are closed.
 fn assert_balanced(svg: &str) {
     let mut open: Vec<String> = Vec::new();
     for tag in svg.split('<').skip(1) {
-        let (tag, _) = tag.split_once('>').expect("each tag ends");
+        let (tag, _) = tag.split_once('>').expect("every tag is closed with >");
         let name: String = tag.trim_start_matches('/').chars().take_while(|c| c.is_alphanumeric()).collect();
         match (tag.starts_with('/'), tag.ends_with('/')) {
             (true, _) => assert_eq!(open.pop().as_ref(), Some(&name)),
@@ -29,14 +29,14 @@ fn assert_balanced(svg: &str) {
 }
 
 #[test]
-fn every_task_is_a_rectangle_and_every_order_a_point() {
+fn svg_shows_every_task_and_every_order() {
     let (plan, outcome) = cooked("2/3x2/2/1", 0);
     let svg = svg("a run", &plan, &outcome);
     assert_balanced(&svg);
     assert!(outcome.spans.len() >= 12 * 5);
     assert_eq!(svg.matches("class=\"span\"").count(), outcome.spans.len());
     assert_eq!(svg.matches("class=\"order\"").count(), 12);
-    // One is in the legend.
+    // One cross is in the legend.
     assert_eq!(svg.matches("class=\"failure\"").count(), 1);
     for name in ["b1", "b2", "oven3.1", "a2", "camera1"] {
         assert!(svg.contains(&format!(">{name}</text>")), "{name}");
@@ -44,17 +44,17 @@ fn every_task_is_a_rectangle_and_every_order_a_point() {
 }
 
 #[test]
-fn what_a_failure_cut_short_is_crossed_out() {
+fn svg_marks_failed_tasks_with_crosses() {
     let (plan, outcome) = cooked("2/4/2", 300_000);
     let failed = outcome.spans.iter().filter(|s| !s.how.is_empty()).count();
-    assert!(failed > 0, "the run did not exercise its failures");
+    assert!(failed > 0, "the run had no failures");
     let svg = svg("failures", &plan, &outcome);
     assert_balanced(&svg);
     assert_eq!(svg.matches("class=\"failure\"").count(), 1 + failed);
 }
 
 #[test]
-fn a_title_can_not_break_out() {
+fn svg_escapes_the_title() {
     let (plan, outcome) = cooked("1/1/1", 0);
     let svg = svg("<script>\"a\" & 'b'\u{1}", &plan, &outcome);
     assert_balanced(&svg);
@@ -62,7 +62,7 @@ fn a_title_can_not_break_out() {
 }
 
 #[test]
-fn a_run_in_which_nothing_happens_is_a_picture_too() {
+fn svg_of_empty_run_is_valid() {
     let plan = Plan::new("1/1/1".parse().unwrap(), built_in_menu());
     let svg = svg("nothing", &plan, &run(&plan));
     assert_balanced(&svg);
@@ -70,7 +70,7 @@ fn a_run_in_which_nothing_happens_is_a_picture_too() {
 }
 
 #[test]
-fn marks_of_the_axis_are_apart() {
+fn axis_marks_do_not_overlap() {
     for hours in [1, 5, 48, 400] {
         let until = hours * 3_600_000;
         let scale = Scale { width: (hours as f64 * 540.0).clamp(1_100.0, 24_000.0), until };

@@ -1,5 +1,4 @@
-//! The API of a kitchen's replicas, as clients call it. Every call of the order API is written down with what came of it; nothing here
-//! repeats a call.
+//! A client for the API of a kitchen's replicas. It records every call to the order API with its outcome, and never retries a call.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,36 +9,34 @@ use brigade_check_history::{Answer, Ask, Step};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
-use super::book::Book;
+use super::book::Recorder;
 use super::site::TOKEN;
 
-/// Longer than a replica takes to call an outcome unknown.
+/// Timeout for a call. It is longer than the time after which a replica reports that the outcome is unknown.
 const LIMIT: Duration = Duration::from_secs(10);
 
-/// A read that takes longer asks a replica that hangs.
+/// Timeout for a read. A replica that takes longer is considered unresponsive.
 const READ_LIMIT: Duration = Duration::from_secs(3);
 
-/// Clients of a kitchen.
 pub struct Api {
     http: reqwest::Client,
     nodes: BTreeMap<u64, String>,
-    book: Arc<Book>,
+    recorder: Arc<Recorder>,
 }
 
-/// An answer of any route.
+/// A response from any route.
 pub struct Reply {
-    /// HTTP's status; 0 for no answer.
+    /// HTTP status, or 0 if there was no response.
     pub status: u16,
-    /// What it says.
     pub body: Value,
-    /// The header that tells how old a stale read may be.
+    /// Value of the header with the maximum age of the data in a stale read.
     pub staleness: Option<String>,
-    /// True when it proves that nothing was written.
+    /// True if the response proves that nothing was written.
     not_applied: bool,
 }
 
 impl Reply {
-    /// The last part of the problem's type, or how the call failed.
+    /// Returns the problem type without its prefix, or the reason why the call failed.
     pub fn problem(&self) -> String {
         let kind = self.body["type"].as_str().and_then(|t| t.strip_prefix("urn:brigade:problem:"));
         kind.map_or_else(|| self.body.as_str().unwrap_or("none").to_owned(), str::to_owned)
@@ -47,23 +44,23 @@ impl Reply {
 }
 
 impl Api {
-    /// Clients of these nodes.
-    pub fn new(nodes: BTreeMap<u64, String>, book: Arc<Book>) -> Self {
+    /// Creates a client for the given nodes.
+    pub fn new(nodes: BTreeMap<u64, String>, recorder: Arc<Recorder>) -> Self {
         let builder = Dialer::plain().http().timeout(LIMIT).connect_timeout(Duration::from_millis(500));
-        Self { http: builder.build().expect("a client"), nodes, book }
+        Self { http: builder.build().expect("the HTTP client can be built"), nodes, recorder }
     }
 
-    /// All nodes.
+    /// Returns the IDs of all nodes.
     pub fn nodes(&self) -> impl Iterator<Item = u64> {
         self.nodes.keys().copied()
     }
 
-    /// GET from a node.
+    /// Sends a GET request to a node.
     pub async fn get(&self, node: u64, path: &str) -> Reply {
         send(self.request(Method::GET, node, path).timeout(READ_LIMIT)).await
     }
 
-    /// GET from the first node that answers 200.
+    /// Asks one node after another, and returns the body of the first response with status 200.
     pub async fn get_any(&self, path: &str) -> Option<Value> {
         for node in self.nodes() {
             let reply = self.get(node, path).await;
@@ -74,7 +71,7 @@ impl Api {
         None
     }
 
-    /// PUT or POST to a node.
+    /// Sends a PUT or POST request to a node.
     pub async fn send(&self, method: Method, node: u64, path: &str, body: &Value) -> Reply {
         send(self.request(method, node, path).json(body)).await
     }
@@ -83,12 +80,12 @@ impl Api {
         self.http.request(method, format!("{}{path}", self.nodes[&node])).bearer_auth(TOKEN)
     }
 
-    /// One call of the order API, written down.
+    /// Calls the order API once, and records the call and its outcome.
     pub async fn call(&self, client: &str, node: u64, ask: Ask) -> Answer {
-        let call = self.book.next_call();
-        self.book.call(client, call, Step::Invoke { node, ask: ask.clone() });
+        let call = self.recorder.next_call();
+        self.recorder.call(client, call, Step::Invoke { node, ask: ask.clone() });
         let answer = self.ask(node, &ask).await;
-        self.book.call(client, call, Step::Return { answer: answer.clone() });
+        self.recorder.call(client, call, Step::Return { answer: answer.clone() });
         answer
     }
 

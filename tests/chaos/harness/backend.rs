@@ -1,5 +1,5 @@
-//! A main backend that keeps to the exchange when it is in the mood: it also refuses, hangs, talks nonsense, and loses its answers after it has kept
-//! what it was told. What it saw is in the history.
+//! A faulty main backend. It sometimes refuses a request, responds too late or with an invalid body, or fails after it has stored the
+//! outcomes. It records all received outcomes in the history.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -12,92 +12,92 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use axum::{Json, Router};
 use brigade::protocol::exchange::{
-    Assignment, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, News, Outcome as Told, Progress,
+    Assignment, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, News, Outcome as KitchenOutcome, Progress,
 };
 use brigade_check_history::Outcome;
 use tokio::runtime::Runtime;
 
-use super::book::Book;
+use super::book::Recorder;
 
-/// What it does with a request, in turn.
+/// How the backend reacts to a request.
 #[derive(Clone, Copy)]
-enum Mood {
-    /// Keeps and answers.
-    Fine,
-    /// 503, and keeps nothing.
-    Refuses,
-    /// Keeps, and answers 500.
-    LosesItsAnswer,
-    /// Keeps, and answers something that is no answer.
-    TalksNonsense,
-    /// Answers so late that it was given up.
-    Hangs,
+enum Reaction {
+    /// Stores the outcomes and responds normally.
+    Normal,
+    /// Responds with status 503, and stores nothing.
+    Refuse,
+    /// Stores the outcomes, and responds with status 500.
+    LoseAnswer,
+    /// Stores the outcomes, and responds with an invalid body.
+    SendInvalidAnswer,
+    /// Stores the outcomes, and responds after the kitchen's timeout.
+    AnswerLate,
 }
 
-/// In turn, for requests that tell something: what it is told comes to it in every way.
-const MOODS: [Mood; 8] = [
-    Mood::Fine,
-    Mood::Refuses,
-    Mood::LosesItsAnswer,
-    Mood::Fine,
-    Mood::TalksNonsense,
-    Mood::Fine,
-    Mood::Hangs,
-    Mood::Fine,
+/// Reactions to consecutive requests that contain outcomes.
+const REACTIONS: [Reaction; 8] = [
+    Reaction::Normal,
+    Reaction::Refuse,
+    Reaction::LoseAnswer,
+    Reaction::Normal,
+    Reaction::SendInvalidAnswer,
+    Reaction::Normal,
+    Reaction::AnswerLate,
+    Reaction::Normal,
 ];
 
-/// So long it takes for each answer, so that kitchens do not ask all the time.
-const THINKS: Duration = Duration::from_millis(60);
-/// Longer than the dinner's patience with a backend; the kitchen asks the next time long before.
-const HANGS: Duration = Duration::from_secs(4);
+/// Delay before each response, so that the kitchen does not send requests continuously.
+const ANSWER_DELAY: Duration = Duration::from_millis(60);
+/// Additional delay before a late response. It is longer than the kitchen's timeout, so the kitchen sends its next request before the response
+/// arrives.
+const LATE_ANSWER_DELAY: Duration = Duration::from_secs(4);
 
-/// The backend.
 #[derive(Clone)]
 pub struct Backend(Arc<Inner>);
 
 struct Inner {
     address: SocketAddr,
-    book: Arc<Book>,
+    recorder: Arc<Recorder>,
     known: Mutex<Known>,
 }
 
 #[derive(Default)]
 struct Known {
     turn: usize,
-    /// All orders that it gives to the kitchen, until they have ended there.
+    /// All orders for the kitchen. The backend keeps assigning each order until the kitchen reports a final status for it.
     orders: Vec<Assignment>,
-    /// By series: how far it keeps outcomes.
+    /// Number of the last stored outcome in each series.
     last: BTreeMap<String, u64>,
-    /// Orders that have ended.
+    /// Orders for which the kitchen has reported a final status.
     ended: Vec<String>,
 }
 
 impl Backend {
-    /// Opens it on loopback.
-    pub fn open(runtime: &Runtime, book: Arc<Book>) -> Self {
-        let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).expect("a port");
-        let address = listener.local_addr().expect("it is bound");
-        let backend = Self(Arc::new(Inner { address, book, known: Mutex::default() }));
+    /// Starts the backend on loopback.
+    pub fn open(runtime: &Runtime, recorder: Arc<Recorder>) -> Self {
+        let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).expect("a port is available");
+        let address = listener.local_addr().expect("the listener is bound");
+        let backend = Self(Arc::new(Inner { address, recorder, known: Mutex::default() }));
         let router = Router::new().route("/v1/kitchens/{kitchen}/exchange", post(exchange)).with_state(backend.clone());
         runtime.spawn(async move { axum::serve(listener, router).await });
         backend
     }
 
-    /// Where it is.
+    /// Returns the backend's URL.
     pub fn url(&self) -> String {
         format!("http://{}", self.0.address)
     }
 
-    /// Gives the kitchen an order of so many pizzas.
-    pub fn give(&self, pizzas: usize) {
+    /// Assigns an order with the given number of pizzas to the kitchen.
+    pub fn assign_order(&self, pizzas: usize) {
         let mut known = self.known();
-        let order = format!("backend-{}", known.orders.len()).parse().expect("an id");
-        let items = vec!["quick".parse().expect("an id"); pizzas];
+        let order = format!("backend-{}", known.orders.len()).parse().expect("the ID is valid");
+        let items = vec!["quick".parse().expect("the ID is valid"); pizzas];
         known.orders.push(Assignment { order, assignment: 1, items, priority: 0, promise_ms: 1_800_000 });
     }
 
-    /// True once it knows how all orders that it gave have ended.
-    pub fn knows_all_ends(&self) -> bool {
+    /// Returns true if the kitchen has reported a final status for every order.
+    pub fn has_all_outcomes(&self) -> bool {
         let known = self.known();
         known.orders.iter().all(|given| known.ended.iter().any(|ended| ended == given.order.as_str()))
     }
@@ -106,21 +106,22 @@ impl Backend {
         self.0.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn mood_for(&self, request: &ExchangeRequest) -> Mood {
+    fn reaction_to(&self, request: &ExchangeRequest) -> Reaction {
         let mut known = self.known();
-        let last = MOODS[known.turn % MOODS.len()];
+        let last = REACTIONS[known.turn % REACTIONS.len()];
         if request.outcomes.is_empty() {
-            // An answer would acknowledge what another one lost.
-            return if matches!(last, Mood::Fine) { Mood::Fine } else { Mood::Refuses };
+            // A normal response acknowledges all previous outcomes. So if the last request with outcomes did not get one, this request must not
+            // get one, either.
+            return if matches!(last, Reaction::Normal) { Reaction::Normal } else { Reaction::Refuse };
         }
         known.turn += 1;
-        MOODS[known.turn % MOODS.len()]
+        REACTIONS[known.turn % REACTIONS.len()]
     }
 
-    /// Keeps what it is told, if it is to be kept, and writes it down either way.
-    fn hear(&self, request: &ExchangeRequest, is_kept: bool) {
+    /// Records the request's outcomes in the history, and stores them if `is_kept` is true.
+    fn receive(&self, request: &ExchangeRequest, is_kept: bool) {
         let outcomes: Vec<Outcome> = request.outcomes.iter().map(outcome).collect();
-        self.0.book.exchange(request.series.as_str(), request.first, &outcomes, is_kept);
+        self.0.recorder.exchange(request.series.as_str(), request.first, &outcomes, is_kept);
         if !is_kept {
             return;
         }
@@ -151,28 +152,28 @@ impl Backend {
 }
 
 async fn exchange(State(backend): State<Backend>, Json(request): Json<ExchangeRequest>) -> Response {
-    let mood = backend.mood_for(&request);
-    tokio::time::sleep(THINKS).await;
-    backend.hear(&request, !matches!(mood, Mood::Refuses));
-    match mood {
-        Mood::Fine => Json(backend.answer(&request)).into_response(),
-        Mood::Refuses => StatusCode::SERVICE_UNAVAILABLE.into_response(),
-        Mood::LosesItsAnswer => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
-        Mood::TalksNonsense => "<html>Bad gateway</html>".into_response(),
-        Mood::Hangs => {
-            tokio::time::sleep(HANGS).await;
+    let reaction = backend.reaction_to(&request);
+    tokio::time::sleep(ANSWER_DELAY).await;
+    backend.receive(&request, !matches!(reaction, Reaction::Refuse));
+    match reaction {
+        Reaction::Normal => Json(backend.answer(&request)).into_response(),
+        Reaction::Refuse => StatusCode::SERVICE_UNAVAILABLE.into_response(),
+        Reaction::LoseAnswer => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+        Reaction::SendInvalidAnswer => "<html>Bad gateway</html>".into_response(),
+        Reaction::AnswerLate => {
+            tokio::time::sleep(LATE_ANSWER_DELAY).await;
             Json(backend.answer(&request)).into_response()
         }
     }
 }
 
-fn outcome(told: &Told) -> Outcome {
-    let (order, status) = match &told.news {
+fn outcome(reported: &KitchenOutcome) -> Outcome {
+    let (order, status) = match &reported.news {
         News::Order { order, status, .. } => (Some(order.to_string()), word(*status)),
         News::Kitchen { status } => (None, status.clone()),
         News::Escalation { device, failures, .. } => (None, format!("{device} failed {failures} times")),
     };
-    Outcome { number: told.number, order, status }
+    Outcome { number: reported.number, order, status }
 }
 
 fn word(status: Progress) -> String {

@@ -1,4 +1,4 @@
-//! The line of devices: a process, or in this one where a test wants to reach into it.
+//! The simulated devices. They run in a separate process, or in the test's process if the test controls individual devices.
 
 use brigade::device::line::{self, Line, LineHandle};
 use tokio_util::sync::CancellationToken;
@@ -6,19 +6,19 @@ use tokio_util::sync::CancellationToken;
 use super::net::Party;
 use super::process::Running;
 use super::site::KITCHEN;
-use super::{Dinner, program};
+use super::{TestKitchen, program};
 
-/// The devices: a process, or in this one.
+/// Where the devices run.
 pub(super) enum Devices {
     Process {
-        /// Ends with this value.
+        /// The process is killed when this value is dropped.
         _running: Running,
     },
     Here(Box<LineHandle>),
     Off,
 }
 
-/// A line like the demo's, with these faults.
+/// Returns the text of a line file with the demo's devices. `faults` contains device IDs and their faults.
 pub fn line_with(faults: &[(&str, &str)]) -> String {
     let kinds = [
         ("robot1", "robot.before_oven", ""),
@@ -36,13 +36,14 @@ pub fn line_with(faults: &[(&str, &str)]) -> String {
         let broken = faults.iter().find(|(device, _)| *device == id).map_or("", |(_, faults)| faults);
         format!("[[device]]\nid = \"{id}\"\nkind = \"{kind}\"\nstages = [{stages}]\nfaults = {{ {broken} }}\n")
     };
-    // What is accepted with `after` outlives its lease by less than at a site, so that tests need not wait as long.
+    // A task accepted with `after` may start up to `orphan_ms` after its lease has expired. `orphan_ms` is lower than at a real site, to keep
+    // the tests short.
     let head =
         format!("kitchen = \"{KITCHEN}\"\nbrokers = [\"mqtt://127.0.0.1:1\"]\nspeed_pct = 4000\norphan_ms = 3000\n");
     kinds.into_iter().fold(head, |text, kind| text + &device(kind))
 }
 
-impl Dinner {
+impl TestKitchen {
     pub(super) fn start_devices(&mut self, here: bool, missing: &[&str]) {
         self.devices = if here { self.devices_here(missing) } else { self.devices_as_process() };
     }
@@ -52,26 +53,27 @@ impl Dinner {
         command.arg("device").arg("--line").arg(self.site.line()).arg("--record").arg(self.site.history());
         command.args(self.site.broker_urls().iter().flat_map(|url| ["--broker", url]));
         let devices = self.spawn(command, "devices");
-        self.net.is_run_by(Party::Devices, devices.0.id());
+        self.net.register_process(Party::Devices, devices.0.id());
         Devices::Process { _running: devices }
     }
 
     fn devices_here(&self, missing: &[&str]) -> Devices {
-        let line = Line::load(&self.site.line()).expect("the line was written for this");
+        let line = Line::load(&self.site.line()).expect("the line file is valid");
         let (brokers, record) = (self.site.broker_urls(), Some(self.site.history()));
         let _inside = self.runtime.enter();
-        let handle = line::start(Line { brokers, record, ..line }, CancellationToken::new()).expect("a line");
+        let handle = line::start(Line { brokers, record, ..line }, CancellationToken::new())
+            .expect("the devices can be started");
         for device in missing {
-            handle.kill(&device.parse().expect("a device's name is an id"));
+            handle.kill(&device.parse().expect("the device ID is valid"));
         }
         Devices::Here(Box::new(handle))
     }
 
-    /// The devices in this process.
+    /// Returns the devices. Panics if they run in a separate process.
     pub fn line(&self) -> &LineHandle {
         match &self.devices {
             Devices::Here(handle) => handle,
-            Devices::Process { .. } | Devices::Off => panic!("the plan puts the devices elsewhere"),
+            Devices::Process { .. } | Devices::Off => panic!("the devices do not run in this process"),
         }
     }
 }

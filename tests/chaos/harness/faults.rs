@@ -1,4 +1,4 @@
-//! What a test can break, and mend. Each fault is written into the history as it is done.
+//! Injects and repairs faults, and records them in the history.
 
 use std::time::Duration;
 
@@ -6,17 +6,17 @@ use brigade::clock::boottime_ms;
 use brigade_check_history::{Answer, Ask, BrokerDeed, Fault};
 use rustix::process::Signal;
 
-use super::{Devices, Dinner, Party};
+use super::{Devices, Party, TestKitchen};
 
-/// Writes that wait for their answer when controllers are killed.
+/// Maximum number of writes in progress when controllers are killed.
 const OPEN_WRITES: usize = 6;
 
-impl Dinner {
-    /// SIGKILL for these controllers, while clients' writes wait for their answers. Returns when.
+impl TestKitchen {
+    /// Kills the given controllers (SIGKILL) while they are processing writes. Returns the time of the kill.
     pub fn kill(&mut self, nodes: &[u64]) -> u64 {
         let leads = self.in_charge().is_some_and(|leader| nodes.contains(&leader));
         let writes = self.begin_writes(nodes);
-        let at = self.book.fault(Fault::Kill, nodes, leads, "");
+        let at = self.recorder.fault(Fault::Kill, nodes, leads, "");
         for node in nodes {
             self.controllers.remove(node);
             self.paused.retain(|paused| paused != node);
@@ -29,7 +29,7 @@ impl Dinner {
         at
     }
 
-    /// Places orders at these nodes, and does not wait for the answers. Those orders count like all others.
+    /// Sends new orders to the given nodes without waiting for the responses. The final checks include these orders.
     fn begin_writes(&mut self, nodes: &[u64]) -> Vec<tokio::task::JoinHandle<Answer>> {
         let mut writes = Vec::new();
         for n in 0..OPEN_WRITES.min(2 * nodes.len()) {
@@ -42,13 +42,13 @@ impl Dinner {
                 let _ = sent.send(());
                 api.call("harness", node, ask).await
             }));
-            began.recv().expect("the runtime runs it");
+            began.recv().expect("the task has started");
         }
-        // On their way, and not answered: a write takes at least one synced write of a majority.
+        // The writes are still in progress, because each of them must first be synced to disk on a majority of the nodes.
         writes
     }
 
-    /// Starts these controllers.
+    /// Starts the given controllers.
     pub fn start(&mut self, nodes: &[u64]) {
         for node in nodes {
             self.launch(*node);
@@ -56,52 +56,60 @@ impl Dinner {
         self.mark(Fault::Restart, nodes, "");
     }
 
-    /// A node hands over and stops, as its service manager asks it to, and starts again as the present release.
+    /// Upgrades a node as a service manager would: stops it with SIGTERM, so that it hands over leadership before it exits, and then starts the
+    /// current release.
     pub fn upgrade(&mut self, node: u64) {
         self.stop(node);
         self.old.remove(&node);
-        self.site.hold_rules(node, None);
+        self.site.limit_rules(node, None);
         self.start(&[node]);
         self.wait_until_ready(&[node]);
     }
 
-    /// A node stops, and its place is taken by a program that goes by these rules and no newer ones: its exit code, and its last words.
+    /// Restarts a node with a program that supports only rules versions up to `rules_max`, and waits until it exits. Returns the exit code and
+    /// the last line of the log.
     pub fn downgrade(&mut self, node: u64, rules_max: u32) -> (i32, String) {
         self.stop(node);
-        self.site.hold_rules(node, Some(rules_max));
+        self.site.limit_rules(node, Some(rules_max));
         self.launch(node);
-        let mut controller = self.controllers.remove(&node).expect("it was just started");
-        let code = self.wait_for("it ends by itself", |_| controller.ended());
+        let mut controller = self.controllers.remove(&node).expect("the controller was just started");
+        let code = self.wait_for("the controller has exited", |_| controller.exit_code());
         let log = std::fs::read_to_string(self.site.log(&format!("node{node}"))).unwrap_or_default();
         (code, log.lines().last().unwrap_or_default().to_owned())
     }
 
-    /// SIGTERM, and waits for the end.
+    /// Stops a node with SIGTERM, and waits until it has exited.
     fn stop(&mut self, node: u64) {
         let Some(mut controller) = self.controllers.remove(&node) else { return };
         controller.signal(Signal::TERM);
-        let code = self.wait_for("it has stopped", |_| controller.ended());
-        assert_eq!(code, 0, "controller {node} did not stop well");
+        let code = self.wait_for("the controller has exited", |_| controller.exit_code());
+        assert_eq!(code, 0, "controller {node} did not exit with code 0");
     }
 
-    /// Whatever ended by itself with the code for what may pass (a port in use) is started again, as a service manager does. Any other
-    /// end by itself fails the test.
-    pub fn look_after_controllers(&mut self) {
-        let ended: Vec<(u64, i32)> = self.controllers.iter_mut().filter_map(|(n, c)| Some((*n, c.ended()?))).collect();
+    /// Restarts controllers that have exited because of a temporary error, such as a port in use, as a service manager would. Panics if the exit
+    /// code indicates any other error.
+    pub fn restart_failed_controllers(&mut self) {
+        let ended: Vec<(u64, i32)> =
+            self.controllers.iter_mut().filter_map(|(n, c)| Some((*n, c.exit_code()?))).collect();
         for (node, code) in ended {
             let log = std::fs::read_to_string(self.site.log(&format!("node{node}"))).unwrap_or_default();
             let last: Vec<&str> = log.lines().rev().take(5).collect();
-            assert_eq!(code, 1, "controller {node} ended by itself; its log, latest first:\n{}", last.join("\n"));
+            assert_eq!(
+                code,
+                1,
+                "controller {node} exited unexpectedly. End of its log, latest line first:\n{}",
+                last.join("\n")
+            );
             self.launch(node);
         }
     }
 
-    /// The kitchen goes on for so long, with its person and its service manager.
-    pub fn live_for(&mut self, span: Duration) {
+    /// Lets the kitchen run for the given time. Meanwhile, decides incidents and restarts failed controllers.
+    pub fn run_for(&mut self, span: Duration) {
         let until = std::time::Instant::now() + span;
         loop {
-            self.look_after_controllers();
-            self.answer_questions();
+            self.restart_failed_controllers();
+            self.decide_incidents();
             let left = until.saturating_duration_since(std::time::Instant::now());
             if left.is_zero() {
                 return;
@@ -110,28 +118,28 @@ impl Dinner {
         }
     }
 
-    /// The numbers of the mosquittos.
+    /// Returns the numbers of the mosquitto brokers.
     pub fn mosquittos(&self) -> Vec<u64> {
         self.mosquittos.keys().copied().collect()
     }
 
-    /// What the links are made of.
-    pub fn wires(&self) -> &'static str {
+    /// Returns the name of the network type.
+    pub fn network_name(&self) -> &'static str {
         self.net.name()
     }
 
-    /// Waits until these nodes serve.
+    /// Waits until the given nodes are ready.
     pub fn wait_until_ready(&mut self, nodes: &[u64]) {
         let ready = |d: &Self| nodes.iter().all(|n| d.get_from(*n, "/readyz").status == 200);
         let limit = std::time::Instant::now() + super::PATIENCE;
         while !ready(self) {
             assert!(std::time::Instant::now() < limit, "nodes {nodes:?} are not ready");
-            self.look_after_controllers();
+            self.restart_failed_controllers();
             std::thread::sleep(Duration::from_millis(50));
         }
     }
 
-    /// SIGSTOP.
+    /// Suspends a node (SIGSTOP). Returns the time of the fault.
     pub fn pause(&mut self, node: u64) -> u64 {
         let at = self.mark(Fault::Pause, &[node], "");
         self.controllers[&node].signal(Signal::STOP);
@@ -139,7 +147,7 @@ impl Dinner {
         at
     }
 
-    /// SIGCONT. Returns when.
+    /// Resumes a node (SIGCONT). Returns the time of the repair.
     pub fn resume(&mut self, node: u64) -> u64 {
         self.controllers[&node].signal(Signal::CONT);
         self.paused.retain(|paused| *paused != node);
@@ -147,7 +155,7 @@ impl Dinner {
         boottime_ms()
     }
 
-    /// Cuts links in the directions given.
+    /// Cuts each link in one direction. Returns the time of the fault.
     pub fn cut(&self, links: &[(Party, Party)]) -> u64 {
         let nodes: Vec<u64> = links.iter().filter_map(|(from, to)| node_of(*from).or(node_of(*to))).collect();
         let at = self.mark(Fault::Cut, &nodes, &format!("{}: {links:?}", self.net.name()));
@@ -155,73 +163,73 @@ impl Dinner {
         at
     }
 
-    /// Cuts both directions of each link.
-    pub fn part(&self, links: &[(Party, Party)]) -> u64 {
+    /// Cuts each link in both directions. Returns the time of the fault.
+    pub fn disconnect(&self, links: &[(Party, Party)]) -> u64 {
         let both: Vec<(Party, Party)> = links.iter().flat_map(|(a, b)| [(*a, *b), (*b, *a)]).collect();
         self.cut(&both)
     }
 
-    /// Mends all links.
+    /// Repairs all links.
     pub fn heal(&self) {
         self.net.heal();
-        self.book.fault(Fault::Heal, &[], false, "");
+        self.recorder.fault(Fault::Heal, &[], false, "");
     }
 
-    /// SIGKILL for a mosquitto.
+    /// Kills a mosquitto process (SIGKILL). Returns the time of the kill.
     pub fn kill_broker(&mut self, number: u64) -> u64 {
-        self.mosquittos.get_mut(&number).expect("the plan has it").kill();
-        self.book.broker(&format!("mosquitto{number}"), BrokerDeed::Killed);
+        self.mosquittos.get_mut(&number).expect("the plan includes this broker").kill();
+        self.recorder.broker(&format!("mosquitto{number}"), BrokerDeed::Killed);
         boottime_ms()
     }
 
-    /// A dead mosquitto loses what it kept.
+    /// Deletes the stored data of a mosquitto broker that has been killed.
     pub fn wipe_broker(&self, number: u64) {
         self.mosquittos[&number].wipe();
-        self.book.broker(&format!("mosquitto{number}"), BrokerDeed::Wiped);
+        self.recorder.broker(&format!("mosquitto{number}"), BrokerDeed::Wiped);
     }
 
-    /// A dead mosquitto serves again.
+    /// Restarts a mosquitto broker that has been killed.
     pub fn start_broker(&mut self, number: u64) {
-        let Self { mosquittos, net, book, .. } = self;
-        mosquittos.get_mut(&number).expect("the plan has it").start_again(net);
-        book.broker(&format!("mosquitto{number}"), BrokerDeed::Started);
+        let Self { mosquittos, net, recorder, .. } = self;
+        mosquittos.get_mut(&number).expect("the plan includes this broker").start_again(net);
+        recorder.broker(&format!("mosquitto{number}"), BrokerDeed::Started);
     }
 
-    /// SIGKILL for all devices, with whatever they hold; then all have power again.
+    /// Kills all devices (SIGKILL), even while they are holding pizzas, and restarts them.
     pub fn reboot_devices(&mut self) {
-        assert!(matches!(self.devices, Devices::Process { .. }), "the plan puts the devices elsewhere");
+        assert!(matches!(self.devices, Devices::Process { .. }), "the devices do not run in a separate process");
         self.devices = Devices::Off;
-        self.book.fault(Fault::PowerCut, &[], false, "all devices");
+        self.recorder.fault(Fault::PowerCut, &[], false, "all devices");
         self.devices = self.devices_as_process();
     }
 
-    /// Instructions arrive again, late: those of former tenures and those of the present one. Returns how many.
-    pub fn deliver_late(&self) -> usize {
-        let said = self.runtime.block_on(self.late.say_again());
-        self.book.fault(Fault::Late, &[], false, &format!("{said} instructions again"));
-        said
+    /// Publishes all recorded instructions again, including those from previous tenures. Returns their number.
+    pub fn replay_instructions(&self) -> usize {
+        let count = self.runtime.block_on(self.replayer.replay());
+        self.recorder.fault(Fault::Late, &[], false, &format!("{count} instructions published again"));
+        count
     }
 
-    /// Waits until there are instructions of a former tenure, and delivers them.
-    pub fn deliver_late_when_there_are(&self) {
-        self.wait_until("an instruction of a former tenure is kept", |d| d.late.has_former());
-        self.deliver_late();
+    /// Waits until the recorded instructions include one from a previous tenure, and then publishes all recorded instructions again.
+    pub fn replay_outdated_instructions(&self) {
+        self.wait_until("an instruction from a previous tenure has been recorded", |d| d.replayer.has_outdated());
+        self.replay_instructions();
     }
 
-    /// A device's wires are broken (true) or whole; it goes on by itself.
-    pub fn silence(&self, device: &str, silent: bool) {
-        let id = device.parse().expect("a device's name is an id");
-        assert!(self.line().change_faults(&id, |faults| faults.silent = silent), "the line has it");
-        self.book.fault(Fault::Device, &[], false, &format!("{device} silent: {silent}"));
+    /// Disconnects a device from its broker, or reconnects it. The device continues its work.
+    pub fn set_silent(&self, device: &str, silent: bool) {
+        let id = device.parse().expect("the device ID is valid");
+        assert!(self.line().change_faults(&id, |faults| faults.silent = silent), "{device} does not exist");
+        self.recorder.fault(Fault::Device, &[], false, &format!("{device} silent: {silent}"));
     }
 }
 
-impl Dinner {
-    /// A device of this process gets power.
-    pub fn power_up(&self, device: &str) {
+impl TestKitchen {
+    /// Starts a device that is switched off. The devices must run in this process.
+    pub fn start_device(&self, device: &str) {
         let _inside = self.runtime.enter();
-        let is_dead = self.line().revive(&device.parse().expect("a device's name is an id"));
-        assert!(is_dead, "{device} has power already, or the line lacks it");
+        let is_dead = self.line().revive(&device.parse().expect("the device ID is valid"));
+        assert!(is_dead, "{device} does not exist or is already running");
     }
 }
 

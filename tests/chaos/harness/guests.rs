@@ -1,4 +1,5 @@
-//! Guests: clients that order all the time, look, take back, collect, and repeat what was not answered, until they are asked to leave.
+//! Guests: clients that continuously place, read, cancel and collect orders until the test stops them. They retry calls whose outcome is
+//! unknown.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -10,75 +11,75 @@ use tokio::task::JoinHandle;
 
 use super::api::Api;
 
-/// Pauses between two calls of a guest, so that replicas are not kept busy by reads alone.
+/// Pause before a retry, and minimum pause between reads. Without it, the guests would keep the replicas busy.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// One guest in so many takes an order back.
+/// Each guest tries to cancel one out of every `CANCELS` orders.
 const CANCELS: u64 = 8;
 
-/// Guests at their tables.
+/// All guests of a test.
 pub struct Guests {
-    leave: Arc<AtomicBool>,
-    tables: Vec<JoinHandle<()>>,
-    /// Orders accepted so far.
+    stop: Arc<AtomicBool>,
+    tasks: Vec<JoinHandle<()>>,
+    /// Number of orders accepted so far.
     pub accepted: Arc<AtomicU64>,
 }
 
 impl Guests {
-    /// So many guests, each with one order at a time.
-    pub fn arrive(runtime: &Runtime, api: &Arc<Api>, count: u64) -> Self {
-        let (leave, accepted) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
-        let table = |n| {
-            let guest = Guest { name: format!("guest{n}"), api: api.clone(), leave: leave.clone(), turn: n };
-            runtime.spawn(guest.dine(accepted.clone()))
+    /// Starts `count` guests, each with one order at a time.
+    pub fn start(runtime: &Runtime, api: &Arc<Api>, count: u64) -> Self {
+        let (stop, accepted) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
+        let start = |n| {
+            let guest = Guest { name: format!("guest{n}"), api: api.clone(), stop: stop.clone(), turn: n };
+            runtime.spawn(guest.run(accepted.clone()))
         };
-        Self { tables: (0..count).map(table).collect(), leave, accepted }
+        Self { tasks: (0..count).map(start).collect(), stop, accepted }
     }
 
-    /// They order nothing more, and leave when what they ordered has ended. True once all have left.
-    pub fn have_left(&self) -> bool {
-        self.leave.store(true, Ordering::Relaxed);
-        self.tables.iter().all(JoinHandle::is_finished)
+    /// Tells the guests to stop after their current orders. Returns true once all of them have stopped.
+    pub fn have_stopped(&self) -> bool {
+        self.stop.store(true, Ordering::Relaxed);
+        self.tasks.iter().all(JoinHandle::is_finished)
     }
 }
 
 struct Guest {
     name: String,
     api: Arc<Api>,
-    leave: Arc<AtomicBool>,
-    /// Which replica is asked next.
+    stop: Arc<AtomicBool>,
+    /// Increases with each call, and determines which replica is called.
     turn: u64,
 }
 
 impl Guest {
-    async fn dine(mut self, accepted: Arc<AtomicU64>) {
+    async fn run(mut self, accepted: Arc<AtomicU64>) {
         let mut round = 0;
-        while !self.leave.load(Ordering::Relaxed) {
+        while !self.stop.load(Ordering::Relaxed) {
             round += 1;
             let order = format!("{}-{round}", self.name);
             let place = Ask::Place { order: order.clone(), items: vec!["quick".to_owned()] };
-            if !matches!(self.insist(place).await, Answer::Placed { .. }) {
+            if !matches!(self.call_until_answered(place).await, Answer::Placed { .. }) {
                 continue;
             }
             accepted.fetch_add(1, Ordering::Relaxed);
             if round % CANCELS == 0 {
-                // Too late is an answer as well: the order goes on.
-                self.insist(Ask::Cancel { order: order.clone() }).await;
+                // If it is too late to cancel the order, the guest waits for it as usual.
+                self.call_until_answered(Ask::Cancel { order: order.clone() }).await;
             }
             self.wait_for_end(&order).await;
         }
     }
 
-    /// Looks until the order has ended, and takes it along when it is ready.
+    /// Reads the order repeatedly until it is closed, and collects it if it is ready.
     async fn wait_for_end(&mut self, order: &str) {
-        // Each look at an order is judged against all others: a few tell as much as many.
+        // Read less and less often. A few reads are enough, and checking the history takes longer with each one.
         let mut pause = PAUSE;
         loop {
             let show = Ask::Show { order: order.to_owned(), stale: false };
-            match self.insist(show).await {
+            match self.call_until_answered(show).await {
                 Answer::Shown { status, .. } if status == "READY" => {
-                    self.insist(Ask::Collect { order: order.to_owned() }).await;
-                    self.insist(Ask::Show { order: order.to_owned(), stale: false }).await;
+                    self.call_until_answered(Ask::Collect { order: order.to_owned() }).await;
+                    self.call_until_answered(Ask::Show { order: order.to_owned(), stale: false }).await;
                     return;
                 }
                 Answer::Shown { status, .. } if status != "ACCEPTED" && status != "IN_PROGRESS" => return,
@@ -90,8 +91,8 @@ impl Guest {
         }
     }
 
-    /// Asks one replica after the other until one gives an answer that means something.
-    async fn insist(&mut self, ask: Ask) -> Answer {
+    /// Sends a call to one replica after another until its outcome is known.
+    async fn call_until_answered(&mut self, ask: Ask) -> Answer {
         loop {
             self.turn += 1;
             let answer = self.api.call(&self.name, 1 + self.turn % 3, ask.clone()).await;

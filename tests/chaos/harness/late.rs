@@ -1,5 +1,5 @@
-//! A bus that delivers late and twice: hears every instruction on every broker, keeps it, and says it again, the latest as well as those
-//! whose tenure is long over.
+//! Simulates late and repeated deliveries: records the instructions published on every broker, and publishes them again, including those
+//! from previous tenures.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -11,60 +11,60 @@ use tokio::task::JoinHandle;
 
 use super::site::KITCHEN;
 
-/// How long a broker may take to acknowledge.
+/// Time limit for connecting to a broker and publishing.
 const LIMIT: Duration = Duration::from_secs(1);
-/// Instructions that are kept: the latest.
-const KEPT_MAX: usize = 400;
+/// Maximum number of recorded instructions. Beyond that, the oldest ones are dropped.
+const INSTRUCTIONS_MAX: usize = 400;
 
 /// Topic, payload and epoch.
-type Kept = (String, Vec<u8>, u64);
+type Instruction = (String, Vec<u8>, u64);
 
-/// Who hears everything.
-pub struct Late {
+/// Records instructions until the value is dropped.
+pub struct Replayer {
     brokers: Vec<String>,
-    kept: Arc<Mutex<Vec<Kept>>>,
-    ears: Vec<JoinHandle<()>>,
+    instructions: Arc<Mutex<Vec<Instruction>>>,
+    tasks: Vec<JoinHandle<()>>,
 }
 
-impl Late {
-    /// Listens on these brokers.
+impl Replayer {
+    /// Starts recording on the given brokers.
     pub fn listen(runtime: &Runtime, brokers: Vec<String>) -> Self {
-        let kept: Arc<Mutex<Vec<Kept>>> = Arc::default();
-        let ears = brokers.iter().map(|broker| runtime.spawn(hear(broker.clone(), kept.clone()))).collect();
-        Self { brokers, kept, ears }
+        let instructions: Arc<Mutex<Vec<Instruction>>> = Arc::default();
+        let tasks = brokers.iter().map(|broker| runtime.spawn(record(broker.clone(), instructions.clone()))).collect();
+        Self { brokers, instructions, tasks }
     }
 
-    /// True once an instruction to start something is kept that is older than the latest tenure.
-    pub fn has_former(&self) -> bool {
-        let kept = self.kept.lock().unwrap();
-        let latest = kept.iter().map(|(_, _, epoch)| *epoch).max().unwrap_or(0);
-        kept.iter().any(|(_, _, epoch)| *epoch < latest)
+    /// Returns true if instructions from more than one tenure have been recorded.
+    pub fn has_outdated(&self) -> bool {
+        let instructions = self.instructions.lock().unwrap();
+        let latest = instructions.iter().map(|(_, _, epoch)| *epoch).max().unwrap_or(0);
+        instructions.iter().any(|(_, _, epoch)| *epoch < latest)
     }
 
-    /// Says everything again, on every broker. Returns how much.
-    pub async fn say_again(&self) -> usize {
-        let kept = self.kept.lock().unwrap().clone();
+    /// Publishes all recorded instructions again, on every broker. Returns their number.
+    pub async fn replay(&self) -> usize {
+        let instructions = self.instructions.lock().unwrap().clone();
         for broker in &self.brokers {
-            let _ = tokio::time::timeout(LIMIT, say(broker, &kept)).await;
+            let _ = tokio::time::timeout(LIMIT, publish(broker, &instructions)).await;
         }
-        kept.len()
+        instructions.len()
     }
 }
 
-impl Drop for Late {
+impl Drop for Replayer {
     fn drop(&mut self) {
-        self.ears.iter().for_each(JoinHandle::abort);
+        self.tasks.iter().for_each(JoinHandle::abort);
     }
 }
 
-async fn say(broker: &str, kept: &[Kept]) {
-    let Ok(mut client) = Client::connect(options(broker, "late-mouth")) else { return };
+async fn publish(broker: &str, instructions: &[Instruction]) {
+    let Ok(mut client) = Client::connect(options(broker, "replay-pub")) else { return };
     while let Some(event) = client.events.next().await {
         if matches!(event, Event::Connected { .. } | Event::Subscribed) {
             break;
         }
     }
-    for (topic, payload, _) in kept {
+    for (topic, payload, _) in instructions {
         let publication = Publication::new(topic.clone(), payload.clone(), Qos::AtLeastOnce);
         let _ = client.publisher.publish(publication);
     }
@@ -77,14 +77,14 @@ fn options(broker: &str, name: &str) -> Options {
     options
 }
 
-async fn hear(broker: String, kept: Arc<Mutex<Vec<Kept>>>) {
+async fn record(broker: String, instructions: Arc<Mutex<Vec<Instruction>>>) {
     loop {
-        let mut options = options(&broker, "late-ear");
+        let mut options = options(&broker, "replay-sub");
         options.subscriptions = vec![(format!("brigade/v1/{KITCHEN}/+/cmd"), Qos::AtLeastOnce)];
         if let Ok(mut client) = Client::connect(options) {
             while let Some(event) = client.events.next().await {
                 if let Event::Message(message) = event {
-                    keep(&kept, message.topic(), message.payload());
+                    add(&instructions, message.topic(), message.payload());
                 }
             }
         }
@@ -92,14 +92,14 @@ async fn hear(broker: String, kept: Arc<Mutex<Vec<Kept>>>) {
     }
 }
 
-fn keep(kept: &Mutex<Vec<Kept>>, topic: &str, payload: &[u8]) {
+fn add(instructions: &Mutex<Vec<Instruction>>, topic: &str, payload: &[u8]) {
     let Ok(cmd) = serde_json::from_slice::<Value>(payload) else { return };
-    let mut kept = kept.lock().unwrap();
-    let is_new = kept.iter().all(|(_, known, _)| known != payload);
+    let mut instructions = instructions.lock().unwrap();
+    let is_new = instructions.iter().all(|(_, known, _)| known != payload);
     if cmd["op"] == "task.start" && is_new {
-        kept.push((topic.to_owned(), payload.to_vec(), cmd["epoch"].as_u64().unwrap_or(0)));
-        if kept.len() > KEPT_MAX {
-            kept.remove(0);
+        instructions.push((topic.to_owned(), payload.to_vec(), cmd["epoch"].as_u64().unwrap_or(0)));
+        if instructions.len() > INSTRUCTIONS_MAX {
+            instructions.remove(0);
         }
     }
 }

@@ -1,7 +1,8 @@
-//! A kitchen of real processes that a test may break: three controllers, brokers, a line of devices, guests, and a history of it all.
+//! Runs a kitchen that consists of real processes, and injects faults. The kitchen has three controllers, brokers, devices and guests. All of
+//! them add their events to a history, which is checked at the end.
 //!
-//! Its pizza is made in seconds, with food deadlines as long as a site's would be against its controllers' failover. It never sleeps but
-//! to pace its polling, and ends every process it started.
+//! Making a pizza takes only a few seconds. But as in a real kitchen, a baked pizza can stay in its oven for longer than a failover takes. All
+//! processes are killed at the end of the test.
 
 mod api;
 mod backend;
@@ -33,10 +34,10 @@ use tokio::runtime::Runtime;
 
 use api::Api;
 use backend::Backend;
-use book::Book;
+use book::Recorder;
 use devices::Devices;
 use guests::Guests;
-use late::Late;
+use late::Replayer;
 use mosquitto::Mosquitto;
 use net::Net;
 use process::Running;
@@ -47,108 +48,110 @@ pub use net::{Party, Wiring};
 pub use site::{Brokers, Plan};
 pub use verdict::Verdict;
 
-/// How long anything here may take: the machine may be busy with other things.
+/// Time limit for each condition that a test waits for. It is long, because the machine may be busy.
 const PATIENCE: Duration = Duration::from_secs(90);
 
-/// A kitchen with orders in it. What runs ends before what it runs on.
-pub struct Dinner {
+/// A running kitchen. Its fields are dropped from top to bottom, so each process ends before the resources that it uses are released.
+pub struct TestKitchen {
     controllers: BTreeMap<u64, Running>,
-    /// Those that run the release before.
+    /// Nodes that are still running the previous release.
     old: BTreeSet<u64>,
-    /// Those that were stopped with SIGSTOP.
+    /// Nodes that are suspended (SIGSTOP).
     paused: Vec<u64>,
     devices: Devices,
     mosquittos: BTreeMap<u64, Mosquitto>,
     guests: Option<Guests>,
-    late: Late,
-    /// Every order that this test placed itself.
+    replayer: Replayer,
+    /// IDs of the orders placed by the harness itself.
     placed: Vec<String>,
-    /// How many devices the line has.
+    /// Number of devices that must be present.
     line_length: usize,
     backend: Option<Backend>,
-    book: Arc<Book>,
+    recorder: Arc<Recorder>,
     api: Arc<Api>,
     runtime: Runtime,
     net: Net,
     site: Site,
 }
 
-/// The program under test: the one that was built with the tests, or another build of it, to see the tests find what is wrong with it.
+/// Returns the path of the program under test. `CHAOS_PROGRAM` selects another build, for example one with a known defect that the tests must
+/// detect.
 fn program() -> String {
     std::env::var("CHAOS_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_brigade").to_owned())
 }
 
-/// The release before it: the same one, which is held at older rules, or a real one.
+/// Returns the path of the program that acts as the previous release: `CHAOS_OLD_PROGRAM` or, by default, the program under test, whose
+/// configuration then limits it to an older rules version.
 fn old_program() -> String {
     std::env::var("CHAOS_OLD_PROGRAM").unwrap_or_else(|_| program())
 }
 
-impl Dinner {
-    /// Opens a kitchen, with these devices missing at first, and waits until it is NORMAL.
-    pub fn open_without(plan: &Plan, missing: &[&str]) -> Self {
+impl TestKitchen {
+    /// Starts a kitchen without the devices in `missing`, and waits until it is NORMAL.
+    pub fn open_without_devices(plan: &Plan, missing: &[&str]) -> Self {
         let net = Net::wire(plan.wiring);
         let site = Site::lay_out(plan, &net);
-        let book = Arc::new(Book::begin(&site.history()));
-        // Made here, so that its threads live in the kitchen's network.
-        let runtime = Runtime::new().expect("a runtime");
-        let backend = plan.has_backend.then(|| Backend::open(&runtime, book.clone()));
+        let recorder = Arc::new(Recorder::begin(&site.history()));
+        // Create the runtime after the network, so that its threads belong to the kitchen's network namespace.
+        let runtime = Runtime::new().expect("the runtime can be created");
+        let backend = plan.has_backend.then(|| Backend::open(&runtime, recorder.clone()));
         site.configure(plan, backend.as_ref().map(Backend::url));
-        let api = Arc::new(Api::new(site.apis(), book.clone()));
-        let late = Late::listen(&runtime, site.own_broker_urls());
+        let api = Arc::new(Api::new(site.apis(), recorder.clone()));
+        let replayer = Replayer::listen(&runtime, site.own_broker_urls());
         let (controllers, mosquittos) = (BTreeMap::new(), BTreeMap::new());
         let line_length = plan.line.matches("[[device]]").count() - missing.len();
         let devices = Devices::Off;
         let (paused, placed, guests) = (Vec::new(), Vec::new(), None);
         let old = if plan.rules_max.is_some() { BTreeSet::from([1, 2, 3]) } else { BTreeSet::new() };
-        let mut dinner = Self {
+        let mut kitchen = Self {
             controllers,
             old,
             paused,
             devices,
             mosquittos,
             guests,
-            late,
+            replayer,
             placed,
             line_length,
             backend,
-            book,
+            recorder,
             api,
             runtime,
             net,
             site,
         };
         if let Brokers::Mosquitto(count) = plan.brokers {
-            (1..=count).for_each(|number| dinner.start_mosquitto(number));
+            (1..=count).for_each(|number| kitchen.start_mosquitto(number));
         }
-        (1..=3).for_each(|node| dinner.launch(node));
-        dinner.start_devices(plan.devices_here, missing);
-        dinner.wait_until_normal();
-        dinner.put_recipe();
-        dinner
+        (1..=3).for_each(|node| kitchen.launch(node));
+        kitchen.start_devices(plan.devices_here, missing);
+        kitchen.wait_until_normal();
+        kitchen.put_recipe();
+        kitchen
     }
 
-    /// Opens a kitchen of this plan.
+    /// Starts a kitchen with the given options.
     pub fn open(plan: &Plan) -> Self {
-        Self::open_without(plan, &[])
+        Self::open_without_devices(plan, &[])
     }
 
-    /// Opens a kitchen and places so many orders of two pizzas.
-    pub fn begin(plan: &Plan, orders: u32) -> Self {
-        let mut dinner = Self::open(plan);
-        (0..orders).for_each(|_| dinner.order(2));
-        dinner
+    /// Starts a kitchen, and places the given number of orders with two pizzas each.
+    pub fn with_orders(plan: &Plan, orders: u32) -> Self {
+        let mut kitchen = Self::open(plan);
+        (0..orders).for_each(|_| kitchen.order(2));
+        kitchen
     }
 
     fn put_recipe(&self) {
         let recipe = json!({ "title": "Quick", "prep_ms": 600, "transfer_ms": 200, "bake_ms": 2_000, "window_ms": 30_000,
             "stale_ms": 90_000, "finish_ms": 400, "oven_program": "hot",
             "gates": { "prep": "wanted", "bake": "wanted", "finish": "none" } });
-        self.wait_until("the recipe is there", |d| {
+        self.wait_until("the recipe is stored", |d| {
             d.runtime.block_on(d.api.send(Method::PUT, 1, "/v1/recipes/quick", &recipe)).status / 100 == 2
         });
     }
 
-    /// Waits until all devices are there and the kitchen is NORMAL.
+    /// Waits until all devices are present and the kitchen is NORMAL.
     pub fn wait_until_normal(&self) {
         self.wait_until("the kitchen is NORMAL", |d| {
             let there = d.get("/v1/devices").and_then(|v| Some(v["items"].as_array()?.len())).unwrap_or(0);
@@ -156,7 +159,7 @@ impl Dinner {
         });
     }
 
-    /// Places an order of so many pizzas, over and over until some replica has it.
+    /// Places an order with the given number of pizzas. Retries until a replica accepts it.
     pub fn order(&mut self, pizzas: usize) {
         let order = format!("dinner-{}", self.placed.len());
         let ask = Ask::Place { order: order.clone(), items: vec!["quick".to_owned(); pizzas] };
@@ -168,34 +171,35 @@ impl Dinner {
         });
     }
 
-    /// The main backend gives the kitchen an order of so many pizzas.
-    pub fn give(&self, pizzas: usize) {
-        self.backend.as_ref().expect("the plan has a backend").give(pizzas);
+    /// Makes the main backend assign an order with the given number of pizzas to the kitchen.
+    pub fn assign_order(&self, pizzas: usize) {
+        self.backend.as_ref().expect("the plan has a backend").assign_order(pizzas);
     }
 
-    /// Waits until the main backend knows how all orders that it gave have ended.
-    pub fn wait_until_the_backend_knows_all_ends(&self) {
-        self.wait_until("the backend knows all ends", |d| d.backend.as_ref().is_some_and(Backend::knows_all_ends));
+    /// Waits until the main backend has received the outcome of every order.
+    pub fn wait_until_backend_has_outcomes(&self) {
+        self.wait_until("the backend has all outcomes", |d| d.backend.as_ref().is_some_and(Backend::has_all_outcomes));
     }
 
-    /// One call of the order API, written down.
+    /// Calls the order API of a node once, and records the call.
     pub fn call(&self, node: u64, ask: Ask) -> Answer {
         self.runtime.block_on(self.api.call("harness", node, ask))
     }
 
-    /// Guests come in, and order until `ends_well`.
-    pub fn seat_guests(&mut self, count: u64) {
-        self.guests = Some(Guests::arrive(&self.runtime, &self.api, count));
+    /// Starts guests (simulated clients), which place orders until `finish` or `finish_and_verify` is called.
+    pub fn start_guests(&mut self, count: u64) {
+        self.guests = Some(Guests::start(&self.runtime, &self.api, count));
     }
 
-    /// Orders that guests got accepted.
+    /// Returns the number of accepted orders from guests.
     pub fn accepted(&self) -> u64 {
         self.guests.as_ref().map_or(0, |g| g.accepted.load(std::sync::atomic::Ordering::Relaxed))
     }
 
     fn spawn(&self, mut command: Command, log: &str) -> Running {
-        let log = File::options().create(true).append(true).open(self.site.log(log)).expect("a log");
-        command.stdin(Stdio::null()).stdout(log.try_clone().expect("a handle")).stderr(log);
+        let log =
+            File::options().create(true).append(true).open(self.site.log(log)).expect("the log file can be opened");
+        command.stdin(Stdio::null()).stdout(log.try_clone().expect("the file handle can be cloned")).stderr(log);
         Running(command.spawn().expect("the program was built with the tests"))
     }
 
@@ -204,22 +208,22 @@ impl Dinner {
         let mut command = self.net.command(Party::Node(node), &program);
         command.args(["controller", "--config"]).arg(self.site.node_config(node));
         let controller = self.spawn(command, &format!("node{node}"));
-        self.net.is_run_by(Party::Node(node), controller.0.id());
+        self.net.register_process(Party::Node(node), controller.0.id());
         self.controllers.insert(node, controller);
     }
 
     fn start_mosquitto(&mut self, number: u64) {
         let mosquitto = Mosquitto::start(&self.net, number, self.site.brokers[&number], self.site.dir());
         self.mosquittos.insert(number, mosquitto);
-        self.book.broker(&format!("mosquitto{number}"), BrokerDeed::Started);
+        self.recorder.broker(&format!("mosquitto{number}"), BrokerDeed::Started);
     }
 
-    /// Waits until something holds.
+    /// Waits until a condition is true. `what` describes it in the error message.
     pub fn wait_until(&self, what: &str, mut holds: impl FnMut(&Self) -> bool) {
         self.wait_for(what, |d| holds(d).then_some(()));
     }
 
-    /// Waits until something is found.
+    /// Waits until `find` returns a value. `what` describes the expected state in the error message.
     pub fn wait_for<T>(&self, what: &str, mut find: impl FnMut(&Self) -> Option<T>) -> T {
         let limit = Instant::now() + PATIENCE;
         while Instant::now() < limit {
@@ -231,11 +235,15 @@ impl Dinner {
         let history = std::fs::read_to_string(self.site.history()).unwrap_or_default();
         let is_of_device = |line: &&str| line.contains("\"device\"");
         let last: Vec<&str> = history.lines().rev().filter(is_of_device).take(20).collect();
-        panic!("after {} s not yet: {what}. The last facts, latest first:\n{}", PATIENCE.as_secs(), last.join("\n"));
+        panic!(
+            "timed out after {} s. Expected: {what}. Last facts from devices, latest first:\n{}",
+            PATIENCE.as_secs(),
+            last.join("\n")
+        );
     }
 
     fn mark(&self, fault: Fault, nodes: &[u64], note: &str) -> u64 {
         let leader = self.in_charge();
-        self.book.fault(fault, nodes, leader.is_some_and(|l| nodes.contains(&l)), note)
+        self.recorder.fault(fault, nodes, leader.is_some_and(|l| nodes.contains(&l)), note)
     }
 }

@@ -1,4 +1,4 @@
-//! A mosquitto that is killed and comes back at the same address, with what it had kept or without.
+//! Runs a mosquitto broker that can be killed and restarted at the same address, with or without its stored data.
 
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use super::net::{Address, Net, Party};
 use super::process::Running;
 
-/// A mosquitto; dropping it ends it.
+/// A mosquitto broker. Its process is killed when the value is dropped.
 pub struct Mosquitto {
     process: Option<Running>,
     party: Party,
@@ -17,10 +17,10 @@ pub struct Mosquitto {
 }
 
 impl Mosquitto {
-    /// Starts one at this address, anonymous. What it keeps is written at once, into a folder of its own.
+    /// Starts a broker at the given address. It permits anonymous access, and saves every change to its own directory on disk.
     pub fn start(net: &Net, number: u64, address: Address, dir: &Path) -> Self {
         let dir = dir.join(format!("mosquitto{number}"));
-        std::fs::create_dir_all(&dir).expect("the folder can be written");
+        std::fs::create_dir_all(&dir).expect("the directory is writable");
         let own = address.own;
         let config = format!(
             "listener {} {}\nallow_anonymous true\npersistence true\npersistence_location {}/\nautosave_on_changes true\n\
@@ -29,34 +29,34 @@ impl Mosquitto {
             own.ip(),
             dir.display()
         );
-        std::fs::write(dir.join("mosquitto.conf"), config).expect("the folder can be written");
+        std::fs::write(dir.join("mosquitto.conf"), config).expect("the directory is writable");
         let mut mosquitto = Self { process: None, party: Party::Broker(number), own, dir };
         mosquitto.start_again(net);
         mosquitto
     }
 
-    /// SIGKILL.
+    /// Kills the process (SIGKILL).
     pub fn kill(&mut self) {
         self.process = None;
     }
 
-    /// What it kept is gone.
+    /// Deletes the stored data.
     pub fn wipe(&self) {
-        assert!(self.process.is_none(), "only a dead broker can be wiped");
+        assert!(self.process.is_none(), "the broker must be killed before it is wiped");
         let _ = std::fs::remove_file(self.dir.join("mosquitto.db"));
     }
 
-    /// Another life at the same address.
+    /// Starts the process, always at the same address.
     pub fn start_again(&mut self, net: &Net) {
         let mut command = net.command(self.party, "/usr/sbin/mosquitto");
         command.arg("-c").arg(self.dir.join("mosquitto.conf"));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let process = Running(command.spawn().expect("make test installs mosquitto"));
-        net.is_run_by(self.party, process.0.id());
+        let process = Running(command.spawn().expect("mosquitto is installed by `make test`"));
+        net.register_process(self.party, process.0.id());
         self.process = Some(process);
         let limit = Instant::now() + Duration::from_secs(20);
         while TcpStream::connect(self.own).is_err() {
-            assert!(Instant::now() < limit, "mosquitto does not listen");
+            assert!(Instant::now() < limit, "mosquitto does not accept connections");
             std::thread::sleep(Duration::from_millis(20));
         }
     }

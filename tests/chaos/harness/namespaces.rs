@@ -1,7 +1,8 @@
-//! A kitchen in network namespaces of its own: one for each party, and one with a bridge, in which the test's thread lives.
+//! Creates network namespaces for a kitchen: one for each party, and one with a bridge, in which the test's thread runs.
 //!
-//! A cut is silent, as a pulled cable is: the sender's table of neighbours leads to a card that nobody has. Dropping it removes the
-//! namespaces, and takes the thread back.
+//! A cut link behaves like an unplugged cable: packets are lost, and neither side gets an error. To cut a link, an entry with an unused MAC
+//! address is added to the sender's neighbour table. Dropping the value removes the namespaces, and moves the thread back to its original
+//! namespace.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -15,52 +16,52 @@ use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use super::net::Party;
 
-/// The thread's own address on the bridge.
+/// Address of the test's thread on the bridge.
 const HUB: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 254);
-/// The address of a card that does not exist.
-const NOBODY: &str = "02:00:00:00:00:99";
+/// A MAC address that no network interface has.
+const UNUSED_MAC: &str = "02:00:00:00:00:99";
 const PARTIES: [Party; 6] =
     [Party::Node(1), Party::Node(2), Party::Node(3), Party::Broker(1), Party::Broker(2), Party::Devices];
 
-/// The namespaces of one kitchen.
+/// The network namespaces of a kitchen.
 pub struct Namespaces {
     prefix: String,
-    /// Where the thread came from.
+    /// The thread's original namespace.
     home: File,
     cuts: Mutex<BTreeSet<(Party, Party)>>,
 }
 
 impl Namespaces {
-    /// Makes them, and moves this thread into them. None where the machine does not allow it.
+    /// Creates the namespaces, and moves the calling thread into the one with the bridge. Returns None if this is not permitted.
     pub fn make() -> Option<Self> {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let home = File::open("/proc/thread-self/ns/net").ok()?;
         let prefix = format!("brigade{}-{number}", std::process::id());
         let namespaces = Self { prefix, home, cuts: Mutex::default() };
-        namespaces.lay().then_some(namespaces)
+        namespaces.set_up().then_some(namespaces)
     }
 
-    fn lay(&self) -> bool {
+    fn set_up(&self) -> bool {
         let hub = self.name("hub");
-        let hub_stands = ip(&["netns", "add", &hub])
+        let is_hub_ready = ip(&["netns", "add", &hub])
             && ip(&["-n", &hub, "link", "set", "lo", "up"])
             && ip(&["-n", &hub, "link", "add", "br0", "type", "bridge"])
             && ip(&["-n", &hub, "addr", "add", &format!("{HUB}/24"), "dev", "br0"])
             && ip(&["-n", &hub, "link", "set", "br0", "up"]);
-        if !hub_stands || !PARTIES.into_iter().all(|party| self.lay_link(&hub, party)) {
+        if !is_hub_ready || !PARTIES.into_iter().all(|party| self.add_party(&hub, party)) {
             return false;
         }
         let Ok(inside) = File::open(format!("/run/netns/{hub}")) else { return false };
         move_into_link_name_space(inside.as_fd(), Some(LinkNameSpaceType::Network)).is_ok()
     }
 
-    fn lay_link(&self, hub: &str, party: Party) -> bool {
-        let (name, port) = (self.name(&word(party)), format!("port-{}", word(party)));
+    fn add_party(&self, hub: &str, party: Party) -> bool {
+        let (name, port) = (self.name(&label(party)), format!("port-{}", label(party)));
         ip(&["netns", "add", &name])
             && ip(&["-n", hub, "link", "add", &port, "type", "veth", "peer", "name", "eth0", "netns", &name])
             && ip(&["-n", hub, "link", "set", &port, "master", "br0", "up"])
-            && ip(&["-n", &name, "addr", "add", &format!("{}/24", host(party)), "dev", "eth0"])
+            && ip(&["-n", &name, "addr", "add", &format!("{}/24", ip_address(party)), "dev", "eth0"])
             && ip(&["-n", &name, "link", "set", "lo", "up"])
             && ip(&["-n", &name, "link", "set", "eth0", "up"])
     }
@@ -69,32 +70,32 @@ impl Namespaces {
         format!("{}-{part}", self.prefix)
     }
 
-    /// Where a server of this party listens.
+    /// Returns the address of this party's server.
     pub fn address(&self, party: Party, port: u16) -> SocketAddr {
-        SocketAddr::from((host(party), port))
+        SocketAddr::from((ip_address(party), port))
     }
 
-    /// Runs a program as this party: the process that it starts becomes the program.
+    /// Returns a command that runs a program in this party's namespace. `ip` replaces itself with the program, so the process ID stays the same.
     pub fn command(&self, party: Party, program: &str) -> Command {
         let mut command = Command::new("ip");
-        command.args(["netns", "exec", &self.name(&word(party)), program]);
+        command.args(["netns", "exec", &self.name(&label(party)), program]);
         command
     }
 
-    /// Cuts one direction.
+    /// Cuts one direction of a link.
     pub fn cut(&self, from: Party, to: Party) {
-        let (name, address) = (self.name(&word(from)), host(to).to_string());
+        let (name, address) = (self.name(&label(from)), ip_address(to).to_string());
         let done =
-            ip(&["-n", &name, "neigh", "replace", &address, "lladdr", NOBODY, "nud", "permanent", "dev", "eth0"]);
-        assert!(done, "the namespaces are ours");
+            ip(&["-n", &name, "neigh", "replace", &address, "lladdr", UNUSED_MAC, "nud", "permanent", "dev", "eth0"]);
+        assert!(done, "can't change the neighbour table");
         self.cuts.lock().unwrap().insert((from, to));
     }
 
-    /// Mends all cuts.
+    /// Repairs all links.
     pub fn heal(&self) {
         for (from, to) in std::mem::take(&mut *self.cuts.lock().unwrap()) {
-            let (name, address) = (self.name(&word(from)), host(to).to_string());
-            assert!(ip(&["-n", &name, "neigh", "del", &address, "dev", "eth0"]), "the namespaces are ours");
+            let (name, address) = (self.name(&label(from)), ip_address(to).to_string());
+            assert!(ip(&["-n", &name, "neigh", "del", &address, "dev", "eth0"]), "can't change the neighbour table");
         }
     }
 }
@@ -102,13 +103,13 @@ impl Namespaces {
 impl Drop for Namespaces {
     fn drop(&mut self) {
         let _ = move_into_link_name_space(self.home.as_fd(), Some(LinkNameSpaceType::Network));
-        for part in PARTIES.map(word).into_iter().chain(["hub".to_owned()]) {
+        for part in PARTIES.map(label).into_iter().chain(["hub".to_owned()]) {
             ip(&["netns", "del", &self.name(&part)]);
         }
     }
 }
 
-fn word(party: Party) -> String {
+fn label(party: Party) -> String {
     match party {
         Party::Node(n) => format!("node{n}"),
         Party::Broker(n) => format!("broker{n}"),
@@ -116,7 +117,7 @@ fn word(party: Party) -> String {
     }
 }
 
-fn host(party: Party) -> Ipv4Addr {
+fn ip_address(party: Party) -> Ipv4Addr {
     let last = match party {
         Party::Node(n) => n as u8,
         Party::Broker(n) => 10 + n as u8,
@@ -125,7 +126,7 @@ fn host(party: Party) -> Ipv4Addr {
     Ipv4Addr::new(10, 77, 0, last)
 }
 
-/// True if it was done.
+/// Runs `ip` with the given arguments. Returns true if it succeeds.
 fn ip(args: &[&str]) -> bool {
     let quiet = || Stdio::null();
     Command::new("ip").args(args).stdin(quiet()).stdout(quiet()).stderr(quiet()).status().is_ok_and(|s| s.success())

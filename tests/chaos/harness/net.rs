@@ -1,6 +1,8 @@
-//! Who can reach whom. A link is cut in one direction at a time: what one says does not arrive at the other, and nobody is told.
+//! The network between the parts of a kitchen. Each direction of a link can be cut separately. Messages in that direction then no longer arrive,
+//! and neither side gets an error.
 //!
-//! Namespaces where the machine allows them, else proxies; `CHAOS_NET=proxies` asks for proxies everywhere.
+//! Links are cut with network namespaces, or with proxies if the machine does not permit namespaces. `CHAOS_NET=proxies` always selects
+//! proxies.
 
 use std::net::SocketAddr;
 use std::process::Command;
@@ -10,49 +12,49 @@ use brigade::loopback::Claim;
 use super::namespaces::Namespaces;
 use super::proxies::Proxies;
 
-/// Somebody on the network.
+/// A participant in the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Party {
     /// A controller, with its embedded broker if it has one.
     Node(u64),
-    /// A mosquitto.
+    /// A mosquitto broker.
     Broker(u64),
     /// All devices.
     Devices,
 }
 
-/// How a kitchen is wired.
+/// The kind of network that a test needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wiring {
-    /// Loopback: nothing can be cut.
+    /// Loopback. Links can't be cut.
     Plain,
-    /// Links can be cut; by namespaces where the machine allows it.
+    /// Links can be cut. Uses namespaces if possible.
     Cuttable,
-    /// Links can be cut, by proxies on every machine.
+    /// Links can be cut. Always uses proxies.
     Proxied,
 }
 
-/// An address: where a server listens, and where others see it.
+/// The addresses of a server.
 #[derive(Clone, Copy, Debug)]
 pub struct Address {
-    /// Where it listens.
+    /// The address on which the server listens.
     pub own: SocketAddr,
-    /// Where others find it.
+    /// The address at which other parties reach the server.
     pub seen: SocketAddr,
 }
 
-/// The network of one kitchen.
+/// The network of a kitchen.
 pub enum Net {
     /// Loopback.
     Plain,
-    /// A namespace for each party.
+    /// One namespace for each party.
     Namespaces(Namespaces),
-    /// A proxy before each server.
+    /// A proxy in front of each server.
     Proxies(Proxies),
 }
 
 impl Net {
-    /// Wires a kitchen. Within namespaces the calling thread belongs to the kitchen's network from here on.
+    /// Creates the network. If it uses namespaces, the calling thread moves into the kitchen's network.
     pub fn wire(wiring: Wiring) -> Self {
         let wants_proxies = std::env::var("CHAOS_NET").is_ok_and(|net| net == "proxies");
         match wiring {
@@ -65,7 +67,7 @@ impl Net {
         }
     }
 
-    /// Its name, for people.
+    /// Returns the name of the network type, for messages.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Plain => "loopback",
@@ -74,7 +76,7 @@ impl Net {
         }
     }
 
-    /// An address for a server of this party; `port` where the party has an address of its own.
+    /// Returns the addresses of this party's server. `port` is used only if the party has its own IP address.
     pub fn address(&self, party: Party, port: u16) -> Address {
         let loopback = || Claim::for_good().expect("loopback has free ports");
         match self {
@@ -88,12 +90,12 @@ impl Net {
             }
             Self::Proxies(proxies) => {
                 let own = loopback();
-                Address { own, seen: proxies.stand_before(party, own) }
+                Address { own, seen: proxies.start_proxy(party, own) }
             }
         }
     }
 
-    /// The command that runs a program as this party.
+    /// Returns a command that runs a program as this party.
     pub fn command(&self, party: Party, program: &str) -> Command {
         match self {
             Self::Plain | Self::Proxies(_) => Command::new(program),
@@ -101,23 +103,23 @@ impl Net {
         }
     }
 
-    /// This process speaks for that party.
-    pub fn is_run_by(&self, party: Party, pid: u32) {
+    /// Registers the process that runs as this party.
+    pub fn register_process(&self, party: Party, pid: u32) {
         if let Self::Proxies(proxies) = self {
-            proxies.is_run_by(party, pid);
+            proxies.register_process(party, pid);
         }
     }
 
-    /// What `from` says does not arrive at `to` any more.
+    /// Cuts the link for messages from `from` to `to`.
     pub fn cut(&self, from: Party, to: Party) {
         match self {
-            Self::Plain => panic!("this kitchen's wiring can't be cut"),
+            Self::Plain => panic!("links on loopback can't be cut"),
             Self::Namespaces(namespaces) => namespaces.cut(from, to),
             Self::Proxies(proxies) => proxies.cut(from, to),
         }
     }
 
-    /// Everything arrives again.
+    /// Repairs all links.
     pub fn heal(&self) {
         match self {
             Self::Plain => {}

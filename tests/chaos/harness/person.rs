@@ -1,4 +1,4 @@
-//! The person in the kitchen: looks, takes away what lies where it should not, and answers the questions truly.
+//! Simulates a person in the kitchen, who removes misplaced pizzas and decides incidents correctly.
 
 use std::time::Duration;
 
@@ -10,15 +10,15 @@ use serde_json::{Value, json};
 use super::api::Api;
 use super::site::KITCHEN;
 
-/// How long a broker may take.
+/// Time limit for connecting to a broker and publishing.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// Answers every open question. A question whose place could not be cleared waits for the next look.
-pub async fn answer_questions(api: &Api, brokers: &[String], history: impl Fn() -> History) {
+/// Decides all open incidents. If a pizza can't be removed yet, its incident stays open until the next call.
+pub async fn decide_incidents(api: &Api, brokers: &[String], history: impl Fn() -> History) {
     let open = api.get_any("/v1/incidents?open=true").await.unwrap_or_default();
     for incident in open["items"].as_array().into_iter().flatten() {
         let (place, decision) = match incident["kind"].as_str() {
-            Some("clear_lane") => (named_place(incident), "lane_clear"),
+            Some("clear_lane") => (place_in(incident), "lane_clear"),
             Some("where_is_pizza") => (incident["pizza"].as_str().and_then(|p| place_of(&history(), p)), "pizza_gone"),
             Some("item_fails") => (None, "retry"),
             Some("judge_pizza") => (None, "good"),
@@ -45,14 +45,14 @@ async fn decide(api: &Api, incident: &Value, decision: &str) {
     }
 }
 
-/// A device and a lane of it.
+/// A device, and one of its lanes.
 type Place = (String, u64);
 
-fn named_place(incident: &Value) -> Option<Place> {
+fn place_in(incident: &Value) -> Option<Place> {
     Some((incident["device"].as_str()?.to_owned(), incident["lane"].as_u64()?))
 }
 
-/// Where a pizza lies, by what devices did with it.
+/// Returns the place of a pizza, according to the devices' facts in the history.
 fn place_of(history: &History, pizza: &str) -> Option<Place> {
     let moves = |fact: &DeviceFact| match fact.event.as_str() {
         "started" if fact.op.as_deref() == Some("prep") => Some(Some((fact.device.clone(), 0))),
@@ -65,19 +65,19 @@ fn place_of(history: &History, pizza: &str) -> Option<Place> {
     its.filter_map(|(_, fact)| moves(fact)).last().flatten()
 }
 
-/// Takes away what lies there, in the simulated world. False if nobody could be told.
+/// Removes the pizza from the given place in the simulated world. Returns false if no broker accepted the message.
 async fn clear(brokers: &[String], (device, lane): Place) -> bool {
-    // Named as a slot, a gripper is the same place to the world.
-    let deed = json!({ "ev": "discarded", "device": "cook", "oven": device, "slot": lane });
+    // In this message, a robot's gripper is addressed like an oven's slot.
+    let fact_json = json!({ "ev": "discarded", "device": "cook", "oven": device, "slot": lane });
     for broker in brokers {
-        if tokio::time::timeout(LIMIT, say(broker, &deed)).await.unwrap_or(false) {
+        if tokio::time::timeout(LIMIT, publish(broker, &fact_json)).await.unwrap_or(false) {
             return true;
         }
     }
     false
 }
 
-async fn say(broker: &str, deed: &Value) -> bool {
+async fn publish(broker: &str, fact_json: &Value) -> bool {
     let Ok(mut client) = Client::connect(Options::new(broker, format!("cook-{:x}", std::process::id()))) else {
         return false;
     };
@@ -89,7 +89,8 @@ async fn say(broker: &str, deed: &Value) -> bool {
         }
     }
     let topic = format!("brigade-sim/v1/{KITCHEN}/world");
-    let said = client.publisher.publish_acknowledged(Publication::new(topic, deed.to_string(), Qos::AtLeastOnce)).await;
+    let said =
+        client.publisher.publish_acknowledged(Publication::new(topic, fact_json.to_string(), Qos::AtLeastOnce)).await;
     client.close(LIMIT).await;
     said.is_ok()
 }

@@ -1,22 +1,22 @@
-//! A process that ends with its value.
+//! A child process that is killed at the end of the test.
 
 use std::process::Child;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-/// A running process; dropping it is SIGKILL.
+/// A process that is killed (SIGKILL) when the value is dropped.
 pub struct Running(pub Child);
 
 impl Running {
     /// Sends a signal.
     pub fn signal(&self, signal: Signal) {
-        let pid = Pid::from_raw(self.0.id() as i32).expect("a process has a number");
-        kill_process(pid, signal).expect("it is ours");
+        let pid = Pid::from_raw(self.0.id() as i32).expect("the process ID is not 0");
+        kill_process(pid, signal).expect("the process can receive signals");
     }
 
-    /// The exit code if it ended by itself: -1 for a signal.
-    pub fn ended(&mut self) -> Option<i32> {
-        self.0.try_wait().expect("a child can be asked").map(|status| status.code().unwrap_or(-1))
+    /// Returns the exit code, or -1 if a signal ended the process. Returns None if it is still running.
+    pub fn exit_code(&mut self) -> Option<i32> {
+        self.0.try_wait().expect("the child's status can be read").map(|status| status.code().unwrap_or(-1))
     }
 }
 

@@ -1,7 +1,8 @@
-//! A proxy before each server, for machines without namespaces, and for links that look alive and pass nothing.
+//! Runs a proxy in front of each server. Tests use the proxies if the machine does not permit network namespaces, or if connections must stay
+//! open while no data passes.
 //!
-//! Who connects is found by the port that it connects from: the system tells which process has it. What is cut is held back, not lost: it
-//! arrives when the link is mended, as late as that is.
+//! A proxy identifies a client by the process that owns its port. While a link is cut, the proxy holds back its data, and forwards it after the
+//! repair.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -17,7 +18,7 @@ use super::net::Party;
 
 type Cuts = BTreeSet<(Party, Party)>;
 
-/// The proxies of one kitchen.
+/// The proxies of a kitchen.
 pub struct Proxies {
     runtime: tokio::runtime::Runtime,
     cuts: watch::Sender<Cuts>,
@@ -27,14 +28,14 @@ pub struct Proxies {
 impl Default for Proxies {
     fn default() -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
-        let runtime = runtime.expect("a runtime");
+        let runtime = runtime.expect("the runtime can be created");
         Self { runtime, cuts: watch::Sender::default(), parties: Arc::default() }
     }
 }
 
 impl Proxies {
-    /// A proxy before this server; where others find it.
-    pub fn stand_before(&self, server: Party, own: SocketAddr) -> SocketAddr {
+    /// Starts a proxy in front of a server. Returns the proxy's address.
+    pub fn start_proxy(&self, server: Party, own: SocketAddr) -> SocketAddr {
         let listener = self.runtime.block_on(TcpListener::bind("127.0.0.1:0")).expect("loopback has free ports");
         let seen = listener.local_addr().expect("a bound listener has an address");
         let (parties, cuts) = (self.parties.clone(), self.cuts.subscribe());
@@ -43,7 +44,7 @@ impl Proxies {
                 let known = parties.lock().unwrap().clone();
                 let cuts = cuts.clone();
                 tokio::spawn(async move {
-                    // Beside the links: a look at all open files takes longer than a heartbeat may.
+                    // Use a blocking thread, because searching all open files can take longer than a heartbeat interval.
                     let looked = tokio::task::spawn_blocking(move || party_at(&known, from.port())).await;
                     connect(client, own, looked.ok().flatten(), server, cuts).await;
                 });
@@ -52,27 +53,28 @@ impl Proxies {
         seen
     }
 
-    /// This process speaks for that party.
-    pub fn is_run_by(&self, party: Party, pid: u32) {
+    /// Registers the process that runs as this party.
+    pub fn register_process(&self, party: Party, pid: u32) {
         let mut parties = self.parties.lock().unwrap();
         parties.retain(|_, other| *other != party);
         parties.insert(pid, party);
     }
 
-    /// Cuts one direction.
+    /// Cuts one direction of a link.
     pub fn cut(&self, from: Party, to: Party) {
         self.cuts.send_modify(|cuts| {
             cuts.insert((from, to));
         });
     }
 
-    /// Mends all cuts.
+    /// Repairs all links.
     pub fn heal(&self) {
         self.cuts.send_modify(Cuts::clear);
     }
 }
 
-/// Passes on what both say. A client that has gone before it was recognised has said nothing.
+/// Forwards data in both directions. Closes the connection if the client can't be identified, for example because
+/// it has already disconnected.
 async fn connect(client: TcpStream, own: SocketAddr, from: Option<Party>, to: Party, cuts: watch::Receiver<Cuts>) {
     let Some(from) = from else { return };
     let mut there = cuts.clone();
@@ -88,7 +90,8 @@ async fn connect(client: TcpStream, own: SocketAddr, from: Option<Party>, to: Pa
     }
 }
 
-/// One direction, until one end has gone. While it is cut nothing is read, and what was read is held.
+/// Forwards data in one direction until either side disconnects. While the link is cut, holds back the data that has already been read, and
+/// reads no more.
 async fn pass(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, link: (Party, Party), mut cuts: watch::Receiver<Cuts>) {
     let mut bytes = vec![0; 16 * 1024];
     while let Ok(count) = from.read(&mut bytes).await {
@@ -101,7 +104,7 @@ async fn pass(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, link: (Party, Par
     }
 }
 
-/// Whose process has a socket on this port of loopback. The table is that of all processes here: it is read once.
+/// Returns the party whose process has a socket with this local port.
 fn party_at(known: &BTreeMap<u32, Party>, port: u16) -> Option<Party> {
     let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
     let end = format!(":{port:04X}");
@@ -122,12 +125,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cut_holds_one_direction_back_until_it_is_mended() {
+    fn data_is_held_back_while_link_is_cut() {
         let proxies = Proxies::default();
         let me = Party::Devices;
-        proxies.is_run_by(me, std::process::id());
-        let echo = proxies.runtime.block_on(TcpListener::bind("127.0.0.1:0")).expect("a port");
-        let seen = proxies.stand_before(Party::Broker(1), echo.local_addr().expect("an address"));
+        proxies.register_process(me, std::process::id());
+        let echo = proxies.runtime.block_on(TcpListener::bind("127.0.0.1:0")).expect("a port is available");
+        let seen = proxies.start_proxy(Party::Broker(1), echo.local_addr().expect("a bound listener has an address"));
         proxies.runtime.spawn(async move {
             while let Ok((mut stream, _)) = echo.accept().await {
                 let (mut reads, mut writes) = stream.split();
@@ -135,17 +138,17 @@ mod tests {
             }
         });
         proxies.runtime.block_on(async {
-            let mut stream = TcpStream::connect(seen).await.expect("the proxy listens");
+            let mut stream = TcpStream::connect(seen).await.expect("the proxy is listening");
             let mut byte = [0];
-            stream.write_all(b"a").await.expect("it is open");
-            stream.read_exact(&mut byte).await.expect("the echo");
+            stream.write_all(b"a").await.expect("the connection is open");
+            stream.read_exact(&mut byte).await.expect("the echo arrives");
             for link in [(me, Party::Broker(1)), (Party::Broker(1), me)] {
                 proxies.cut(link.0, link.1);
-                stream.write_all(b"b").await.expect("it looks alive");
+                stream.write_all(b"b").await.expect("the connection stays open");
                 let held = tokio::time::timeout(Duration::from_millis(200), stream.read_exact(&mut byte)).await;
-                assert!(held.is_err(), "{link:?} passed something");
+                assert!(held.is_err(), "data passed the cut link {link:?}");
                 proxies.heal();
-                stream.read_exact(&mut byte).await.expect("what was held arrives");
+                stream.read_exact(&mut byte).await.expect("the data arrives after the repair");
             }
         });
     }

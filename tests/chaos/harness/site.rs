@@ -1,4 +1,4 @@
-//! A kitchen's files: a folder of its own with configurations, data, logs and the history, and the addresses of its servers.
+//! The files and addresses of a kitchen: a directory with configurations, data, logs and the history, and the addresses of all servers.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,37 +10,36 @@ use brigade::telemetry;
 
 use super::net::{Address, Net, Party, Wiring};
 
-/// The kitchen's name.
+/// ID of the kitchen.
 pub const KITCHEN: &str = "demo";
 
-/// The admin's token: a kitchen in network namespaces of its own does not listen on loopback, and open access is for that alone.
+/// Admin token. The API requires tokens, because a kitchen in its own network namespaces does not listen on loopback.
 pub const TOKEN: &str = "chaos-0123456789abcdef0123456789abcdef";
 
-/// Which brokers a kitchen has.
+/// Which brokers a kitchen uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Brokers {
-    /// One in each controller.
+    /// An embedded broker in each controller.
     Embedded,
-    /// So many mosquittos.
+    /// The given number of mosquitto brokers.
     Mosquitto(u64),
 }
 
-/// What a kitchen is to be like.
+/// Options for a kitchen.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Its brokers.
     pub brokers: Brokers,
-    /// How it is wired.
+    /// The kind of network that the test needs.
     pub wiring: Wiring,
-    /// Its devices (TOML).
+    /// Line file that describes the devices (TOML).
     pub line: String,
-    /// True when the devices live in this process, so that each of them can be broken by itself.
+    /// True if the devices run in the test's process, so that the test can break individual devices.
     pub devices_here: bool,
-    /// Log entries between two snapshots.
+    /// Number of log entries between snapshots.
     pub snapshot_every: u64,
-    /// True for a kitchen of a main backend's, in this process.
+    /// True if a main backend assigns orders to the kitchen.
     pub has_backend: bool,
-    /// Rules that its controllers are held at, until they are upgraded.
+    /// Newest rules version that the controllers support until they are upgraded.
     pub rules_max: Option<u32>,
 }
 
@@ -59,37 +58,38 @@ impl Default for Plan {
     }
 }
 
-/// Files and addresses.
+/// The files and addresses of a kitchen.
 pub struct Site {
     dir: Option<tempfile::TempDir>,
     peers: BTreeMap<u64, Address>,
     apis: BTreeMap<u64, Address>,
-    /// By the broker's number: that of its node, or of the mosquitto.
+    /// Addresses of the brokers, by node ID or mosquitto number.
     pub brokers: BTreeMap<u64, Address>,
 }
 
 impl Site {
-    /// Lays everything out.
+    /// Chooses the addresses, and writes the admin token and the line file.
     pub fn lay_out(plan: &Plan, net: &Net) -> Self {
-        let dir = tempfile::Builder::new().prefix("brigade-chaos-").tempdir().expect("a temporary folder");
+        let dir =
+            tempfile::Builder::new().prefix("brigade-chaos-").tempdir().expect("a temporary directory can be created");
         let of = |port: u16| (1..=3).map(|n| (n, net.address(Party::Node(n), port))).collect();
         let brokers = match plan.brokers {
             Brokers::Embedded => of(1883),
             Brokers::Mosquitto(count) => (1..=count).map(|n| (n, net.address(Party::Broker(n), 1883))).collect(),
         };
         let site = Self { dir: Some(dir), peers: of(7001), apis: of(7401), brokers };
-        std::fs::write(site.admin_token(), TOKEN).expect("the folder can be written");
-        std::fs::write(site.line(), &plan.line).expect("the folder can be written");
+        std::fs::write(site.admin_token(), TOKEN).expect("the directory is writable");
+        std::fs::write(site.line(), &plan.line).expect("the directory is writable");
         site
     }
 
-    /// Writes the configuration of each node, with the main backend if there is one.
+    /// Writes the configuration for each node. It includes the main backend, if there is one.
     pub fn configure(&self, plan: &Plan, backend: Option<String>) {
         let backend = backend.map(|url| BackendConfig::pull(vec![url], TOKEN.to_owned()));
         for node in 1..=3 {
             let config = Config { backend: backend.clone(), ..self.config(node, plan) };
-            let config = toml::to_string(&config).expect("a configuration is TOML");
-            std::fs::write(self.node_config(node), config).expect("the folder can be written");
+            let config = toml::to_string(&config).expect("the configuration can be converted to and from TOML");
+            std::fs::write(self.node_config(node), config).expect("the directory is writable");
         }
     }
 
@@ -102,7 +102,7 @@ impl Site {
         };
         let embedded_broker = (plan.brokers == Brokers::Embedded).then(|| self.brokers[&node].own);
         Config {
-            kitchen: KITCHEN.parse().expect("a word is an id"),
+            kitchen: KITCHEN.parse().expect("the kitchen ID is valid"),
             node,
             nodes: (1..=3).map(entry).collect(),
             data_dir: self.dir().join(format!("node{node}")),
@@ -134,73 +134,72 @@ impl Site {
         }
     }
 
-    /// Holds a node at these rules, or at none.
-    pub fn hold_rules(&self, node: u64, rules_max: Option<u32>) {
-        let text = std::fs::read_to_string(self.node_config(node)).expect("it was written");
-        let mut config: Config = toml::from_str(&text).expect("a configuration is TOML");
+    /// Sets the newest rules version that a node may use, or removes the limit.
+    pub fn limit_rules(&self, node: u64, rules_max: Option<u32>) {
+        let text = std::fs::read_to_string(self.node_config(node)).expect("the configuration exists");
+        let mut config: Config = toml::from_str(&text).expect("the configuration can be converted to and from TOML");
         config.rules_max = rules_max;
-        let text = toml::to_string(&config).expect("a configuration is TOML");
-        std::fs::write(self.node_config(node), text).expect("the folder can be written");
+        let text = toml::to_string(&config).expect("the configuration can be converted to and from TOML");
+        std::fs::write(self.node_config(node), text).expect("the directory is writable");
     }
 
-    /// The brokers as nodes and devices find them.
+    /// Returns the broker URLs for nodes and devices.
     pub fn broker_urls(&self) -> Vec<String> {
         self.brokers.values().map(|address| format!("mqtt://{}", address.seen)).collect()
     }
 
-    /// The brokers as this process finds them.
+    /// Returns the broker URLs for the test's process, which bypass the proxies.
     pub fn own_broker_urls(&self) -> Vec<String> {
         self.brokers.values().map(|address| format!("mqtt://{}", address.own)).collect()
     }
 
-    /// The API of each node, as this process finds it.
+    /// Returns the URL of each node's API for the test's process, which bypasses the proxies.
     pub fn apis(&self) -> BTreeMap<u64, String> {
         self.apis.iter().map(|(n, address)| (*n, format!("http://{}", address.own))).collect()
     }
 
-    /// The folder; it is kept for whoever looks into it.
+    /// Keeps the directory for debugging after the test has ended. Returns its path.
     pub fn keep(&mut self) -> &Path {
-        self.dir.as_mut().expect("it is there until the end").disable_cleanup(true);
+        self.dir.as_mut().expect("the directory exists until the value is dropped").disable_cleanup(true);
         self.dir()
     }
 
-    /// The folder.
     pub fn dir(&self) -> &Path {
-        self.dir.as_ref().expect("it is there until the end").path()
+        self.dir.as_ref().expect("the directory exists until the value is dropped").path()
     }
 
-    /// Configuration of a node.
+    /// Returns the path of a node's configuration.
     pub fn node_config(&self, node: u64) -> PathBuf {
         self.dir().join(format!("node{node}.toml"))
     }
 
-    /// Who may use the API: whoever has what is in this file.
+    /// Returns the path of the file with the admin token.
     fn admin_token(&self) -> PathBuf {
         self.dir().join("admin-token")
     }
 
-    /// The devices' file.
+    /// Returns the path of the line file.
     pub fn line(&self) -> PathBuf {
         self.dir().join("line.toml")
     }
 
-    /// What everybody writes down.
+    /// Returns the path of the history. All processes append to it.
     pub fn history(&self) -> PathBuf {
         self.dir().join("history.jsonl")
     }
 
-    /// Where a process logs.
+    /// Returns the path of a process's log.
     pub fn log(&self, name: &str) -> PathBuf {
         self.dir().join(format!("{name}.log"))
     }
 }
 
 impl Drop for Site {
-    /// What a failed test leaves is kept for whoever looks into it.
+    /// Keeps the directory for debugging if the test failed or `CHAOS_KEEP` is set.
     fn drop(&mut self) {
         let is_wanted = std::thread::panicking() || std::env::var_os("CHAOS_KEEP").is_some();
         if is_wanted && let Some(dir) = self.dir.take() {
-            eprintln!("kept: {}", dir.keep().display());
+            eprintln!("The test's files are in {}", dir.keep().display());
         }
     }
 }

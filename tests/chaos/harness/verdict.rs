@@ -1,61 +1,61 @@
-//! How a dinner ends: everybody leaves, every order is looked at once more, and the whole history is judged.
+//! Ends a test: waits until all orders are closed, reads each of them once more, and checks the whole history.
 
 use std::time::{Duration, Instant};
 
 use brigade_check_history::{Answer, Ask, History, Judgement, Need, calls, judge};
 
-use super::person::answer_questions;
-use super::{Dinner, PATIENCE};
+use super::person::decide_incidents;
+use super::{PATIENCE, TestKitchen};
 
-/// What a dinner showed.
+/// The result of a test.
 pub struct Verdict {
-    /// Everything that happened.
+    /// All recorded facts.
     pub history: History,
-    /// What each invariant says to it.
+    /// The result for each invariant.
     pub judgements: Vec<Judgement>,
 }
 
 impl Verdict {
-    /// The broken invariants, in words.
-    pub fn broken(&self) -> Vec<String> {
+    /// Describes all violated invariants.
+    pub fn violations(&self) -> Vec<String> {
         let why = |j: &Judgement| Some(format!("{}: {:?}", j.invariant, j.violation.as_ref()?));
         self.judgements.iter().filter_map(why).collect()
     }
 
-    /// Pizzas that stayed in a hot oven past their window.
+    /// Returns the number of pizzas that burnt because they stayed in a hot oven for longer than their window.
     pub fn burnt(&self) -> usize {
         self.history.devices().filter(|(_, fact)| fact.event == "burnt").count()
     }
 }
 
-impl Dinner {
-    /// Ends the dinner: all orders end, no invariant is broken, nothing burnt, and the run exercised what it had to.
-    pub fn ends_well(mut self, needs: &[Need]) -> Verdict {
-        let verdict = self.end();
+impl TestKitchen {
+    /// Ends the test and checks the history. Asserts that no invariant was violated, no pizza burnt, and the required events occurred.
+    pub fn finish_and_verify(mut self, needs: &[Need]) -> Verdict {
+        let verdict = self.finish();
         let dir = self.site.dir().display();
-        assert_eq!(verdict.broken(), Vec::<String>::new(), "see {dir}");
-        assert_eq!(verdict.burnt(), 0, "see {dir}");
+        assert_eq!(verdict.violations(), Vec::<String>::new(), "the test's files are in {dir}");
+        assert_eq!(verdict.burnt(), 0, "the test's files are in {dir}");
         let missing: Vec<String> =
             needs.iter().filter(|need| !need.is_met(&verdict.history)).map(ToString::to_string).collect();
-        assert!(missing.is_empty(), "this run proved nothing: it did not exercise {missing:?}; see {dir}");
+        assert!(missing.is_empty(), "these required events did not occur: {missing:?}; the test's files are in {dir}");
         verdict
     }
 
-    /// Keeps the folder, with history and logs.
+    /// Keeps the directory with the history and logs. Returns its path.
     pub fn keep(&mut self) -> &std::path::Path {
         self.site.keep()
     }
 
-    /// Waits until all orders have ended, looks at each of them, and judges.
-    pub fn end(&mut self) -> Verdict {
-        self.wait_for_the_end();
+    /// Waits until all orders are closed, reads each of them once more, and checks the history.
+    pub fn finish(&mut self) -> Verdict {
+        self.wait_until_orders_are_closed();
         let history = self.history();
         let mut orders: Vec<&str> = calls(&history).iter().map(|call| call.ask.order()).collect();
         orders.sort_unstable();
         orders.dedup();
         for (n, order) in orders.iter().enumerate() {
             let show = || Ask::Show { order: (*order).to_owned(), stale: false };
-            self.wait_until("an answer to a last look", |d| {
+            self.wait_until("a replica returns the order", |d| {
                 !matches!(d.call(1 + n as u64 % 3, show()), Answer::NotApplied { .. } | Answer::Unknown { .. })
             });
         }
@@ -64,41 +64,44 @@ impl Dinner {
         Verdict { history, judgements }
     }
 
-    fn wait_for_the_end(&mut self) {
+    fn wait_until_orders_are_closed(&mut self) {
         let limit = Instant::now() + 2 * PATIENCE;
         loop {
-            self.look_after_controllers();
-            self.answer_questions();
-            let have_left = self.guests.as_ref().is_none_or(super::Guests::have_left);
+            self.restart_failed_controllers();
+            self.decide_incidents();
+            let have_stopped = self.guests.as_ref().is_none_or(super::Guests::have_stopped);
             let open = self.get("/v1/kitchen").and_then(|kitchen| kitchen["open_orders"].as_u64());
-            if have_left && open == Some(0) {
+            if have_stopped && open == Some(0) {
                 return;
             }
-            assert!(Instant::now() < limit, "orders are open for ever: {open:?}; have the guests left: {have_left}");
+            assert!(
+                Instant::now() < limit,
+                "timed out waiting for all orders to be closed: {open:?} are open; all guests have stopped: {have_stopped}"
+            );
             std::thread::sleep(Duration::from_millis(100));
         }
     }
 
-    /// What is written down so far.
+    /// Reads the history that has been recorded so far.
     pub fn history(&self) -> History {
-        let text = std::fs::read_to_string(self.site.history()).expect("the history is there");
-        // The last line may be under way.
+        let text = std::fs::read_to_string(self.site.history()).expect("the history exists");
+        // Ignore the last line if it is incomplete.
         let whole = text.rfind('\n').map_or("", |end| &text[..=end]);
-        History::read(whole).expect("everybody writes facts")
+        History::read(whole).expect("the history contains only valid facts")
     }
 
-    /// True once a device has written down such a fact.
-    pub fn has_fact(&self, is_it: impl Fn(&brigade_check_history::DeviceFact) -> bool) -> bool {
-        self.history().devices().any(|(_, fact)| is_it(fact))
+    /// Returns true if a device has recorded a fact that satisfies the condition.
+    pub fn has_fact(&self, matches: impl Fn(&brigade_check_history::DeviceFact) -> bool) -> bool {
+        self.history().devices().any(|(_, fact)| matches(fact))
     }
 
-    /// Waits until a pizza bakes.
-    pub fn wait_until_one_bakes(&self) {
-        self.wait_until("a pizza bakes", |d| d.has_fact(|f| f.event == "started" && f.op.as_deref() == Some("bake")));
+    /// Waits until the first pizza is being baked.
+    pub fn wait_until_baking(&self) {
+        self.wait_until("baking begins", |d| d.has_fact(|f| f.event == "started" && f.op.as_deref() == Some("bake")));
     }
 
-    /// The person in the kitchen answers what is asked.
-    pub fn answer_questions(&self) {
-        self.runtime.block_on(answer_questions(&self.api, &self.site.own_broker_urls(), || self.history()));
+    /// Makes the simulated person decide all open incidents.
+    pub fn decide_incidents(&self) {
+        self.runtime.block_on(decide_incidents(&self.api, &self.site.own_broker_urls(), || self.history()));
     }
 }

@@ -1,7 +1,7 @@
-//! A random schedule of faults, all of it drawn from one seed, over kitchens full of guests: `make chaos MINUTES=10 SEED=7`.
+//! Injects random faults into busy kitchens. `make chaos MINUTES=10 SEED=7` runs this test.
 //!
-//! The time is cut into rounds of two minutes, each a kitchen of its own with the next seed, so that a history stays short enough to read
-//! and a round that fails is replayed alone. `KILLS=200` kills the leader so many times, and does nothing else.
+//! A run consists of two-minute rounds. Each round has a new kitchen and its own seed, so that its history is short enough to read, and a failed
+//! round can be repeated on its own. With `KILLS=200`, the test kills the leader 200 times, and injects no other faults.
 
 mod report;
 mod schedule;
@@ -12,27 +12,27 @@ use brigade_check_history::Need;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use crate::harness::{Brokers, Dinner, Plan, Wiring};
+use crate::harness::{Brokers, Plan, TestKitchen, Wiring};
 use report::Report;
 use schedule::Step;
 
-/// How long a round lasts, without its beginning and end.
+/// Duration of a round, excluding the time to start and stop the kitchen.
 const ROUND: Duration = Duration::from_secs(120);
-/// Kills of one round, where nothing else is done.
+/// Maximum number of kills in a round, if the test only kills leaders.
 const KILLS_PER_ROUND: u64 = 40;
-/// Guests at a time: more orders than the line can make at once.
+/// Number of guests. Together, they order more pizzas than the devices can make at the same time.
 const GUESTS: u64 = 8;
 
 fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
     std::env::var(name)
         .ok()
         .filter(|text| !text.is_empty())
-        .map(|text| text.parse().unwrap_or_else(|_| panic!("{name}={text} is no number")))
+        .map(|text| text.parse().unwrap_or_else(|_| panic!("{name}={text} is not a valid number")))
 }
 
 #[test]
-#[ignore = "make chaos runs it, for as long as it is told"]
-fn a_random_schedule_loses_nothing_and_does_nothing_twice() {
+#[ignore = "takes minutes; `make chaos` runs it"]
+fn nothing_is_lost_or_repeated_despite_random_faults() {
     let seed: u64 = setting("CHAOS_SEED").unwrap_or_else(rand::random);
     let minutes: f64 = setting("CHAOS_MINUTES").unwrap_or(10.0);
     let kills: Option<u64> = setting("CHAOS_KILLS");
@@ -45,12 +45,12 @@ fn a_random_schedule_loses_nothing_and_does_nothing_twice() {
         }
         let seed = seed.wrapping_add(round);
         let replay = kills.map_or("MINUTES=2".to_owned(), |_| format!("KILLS={KILLS_PER_ROUND}"));
-        println!("Round {round}. It is replayed by: make chaos {replay} SEED={seed}");
+        println!("Round {round}. To repeat it: make chaos {replay} SEED={seed}");
         let left = until.saturating_duration_since(Instant::now()).min(ROUND);
         let is_good = run_round(seed, left, kills.map(|kills| kills - report.kills_of_leaders()), &mut report);
         if !is_good {
             println!("{report}");
-            panic!("round {round} is broken; make chaos {replay} SEED={seed} replays it");
+            panic!("round {round} failed. To repeat it: make chaos {replay} SEED={seed}");
         }
     }
     println!("{report}");
@@ -58,43 +58,43 @@ fn a_random_schedule_loses_nothing_and_does_nothing_twice() {
         Some(_) => &[Need::Kill, Need::Failover][..],
         None => &[Need::Kill, Need::Failover, Need::StaleCommand][..],
     };
-    assert_eq!(report.not_exercised(needs), Vec::<String>::new(), "this run proved nothing");
+    assert_eq!(report.not_exercised(needs), Vec::<String>::new(), "these required events did not occur");
 }
 
-/// One kitchen from opening to verdict. False when something is wrong; then its folder is kept.
+/// Runs one kitchen and checks its history. If the checks fail, returns false and keeps the kitchen's files.
 fn run_round(seed: u64, span: Duration, kills: Option<u64>, report: &mut Report) -> bool {
-    let mut chance = StdRng::seed_from_u64(seed);
-    let brokers = match chance.random_range(0..3) {
+    let mut rng = StdRng::seed_from_u64(seed);
+    let brokers = match rng.random_range(0..3) {
         0 => Brokers::Embedded,
         1 => Brokers::Mosquitto(1),
         _ => Brokers::Mosquitto(2),
     };
-    // An embedded broker without users listens on loopback only, where proxies cut the links.
+    // An embedded broker without user accounts listens only on loopback, where only proxies can cut links.
     let wiring = if brokers == Brokers::Embedded { Wiring::Proxied } else { Wiring::Cuttable };
     let plan = Plan { brokers, wiring, snapshot_every: 150, ..Plan::default() };
-    let mut dinner = Dinner::open(&plan);
-    println!("  {brokers:?}, over {}", dinner.wires());
-    dinner.seat_guests(GUESTS);
+    let mut kitchen = TestKitchen::open(&plan);
+    println!("  brokers: {brokers:?}, network: {}", kitchen.network_name());
+    kitchen.start_guests(GUESTS);
     let began = Instant::now();
     match kills {
         Some(kills) => {
             for _ in 0..kills.min(KILLS_PER_ROUND) {
-                Step::draw_kill(&mut chance).run(&mut dinner, report, began);
+                Step::kill_leader(&mut rng).run(&mut kitchen, report, began);
             }
         }
         None => {
             while began.elapsed() < span {
-                Step::draw(&mut chance, brokers).run(&mut dinner, report, began);
+                Step::random(&mut rng, brokers).run(&mut kitchen, report, began);
             }
         }
     }
-    let accepted = dinner.accepted();
-    let verdict = dinner.end();
-    report.take(&verdict, accepted);
-    let broken = verdict.broken();
+    let accepted = kitchen.accepted();
+    let verdict = kitchen.finish();
+    report.add_round(&verdict, accepted);
+    let broken = verdict.violations();
     if broken.is_empty() && verdict.burnt() == 0 {
         return true;
     }
-    println!("  BROKEN: {broken:#?}; burnt: {}; kept: {}", verdict.burnt(), dinner.keep().display());
+    println!("  FAILED: {broken:#?}; burnt pizzas: {}; files: {}", verdict.burnt(), kitchen.keep().display());
     false
 }

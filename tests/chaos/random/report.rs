@@ -1,22 +1,22 @@
-//! What a random run showed: faults by kind, orders, and how long the kitchen stood still after each fault.
+//! The report on a random run: the number of orders, the number of faults of each kind, and the recovery times.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use brigade_check_history::{DeviceFact, Need};
 
-use super::schedule::Breakage;
+use super::schedule::FaultKind;
 use crate::harness::Verdict;
 
-/// Figures of a run, over all its rounds.
+/// Statistics for a run, summed over all rounds.
 #[derive(Default)]
 pub struct Report {
     rounds: usize,
-    /// Faults of the round under way, with when each was done.
-    open: Vec<(Breakage, u64)>,
-    injected: BTreeMap<Breakage, u64>,
-    /// Milliseconds from each fault to the next instruction that a device received.
-    recoveries: BTreeMap<Breakage, Vec<u64>>,
+    /// Faults in the current round, with their times.
+    open: Vec<(FaultKind, u64)>,
+    injected: BTreeMap<FaultKind, u64>,
+    /// Time from each fault to the next instruction that a device received, in milliseconds.
+    recoveries: BTreeMap<FaultKind, Vec<u64>>,
     accepted: u64,
     ended: BTreeMap<String, u64>,
     facts: usize,
@@ -27,24 +27,24 @@ pub struct Report {
 }
 
 impl Report {
-    /// A fault was done.
-    pub fn injected(&mut self, what: Breakage, at_ms: u64) {
+    /// Records a fault.
+    pub fn injected(&mut self, what: FaultKind, at_ms: u64) {
         *self.injected.entry(what).or_default() += 1;
         self.open.push((what, at_ms));
     }
 
-    /// How often the leader was killed alone.
+    /// Returns the number of faults in which only the leader was killed.
     pub fn kills_of_leaders(&self) -> u64 {
-        self.injected.get(&Breakage::KillLeader).copied().unwrap_or(0)
+        self.injected.get(&FaultKind::KillLeader).copied().unwrap_or(0)
     }
 
-    /// What the run should have exercised and did not.
+    /// Returns the required events that did not occur.
     pub fn not_exercised(&self, needs: &[Need]) -> Vec<String> {
         needs.iter().filter(|need| !self.exercised.contains(need)).map(ToString::to_string).collect()
     }
 
-    /// Takes in a round.
-    pub fn take(&mut self, verdict: &Verdict, accepted: u64) {
+    /// Adds the results of a round.
+    pub fn add_round(&mut self, verdict: &Verdict, accepted: u64) {
         let history = &verdict.history;
         let instructions: Vec<&DeviceFact> = history.devices().map(|(_, f)| f).filter(is_instruction).collect();
         for (what, at) in std::mem::take(&mut self.open) {
@@ -71,19 +71,20 @@ impl Report {
     }
 }
 
-/// A question is no instruction.
+/// Returns true if the device received an instruction other than a query.
 fn is_instruction(fact: &&DeviceFact) -> bool {
     fact.event == "instructed" && !matches!(fact.op.as_deref(), Some("state.get" | "facts.get") | None)
 }
 
-/// From a fault to the next instruction that a device received: of a later tenure, where the fault ends one.
-fn recovery(instructions: &[&DeviceFact], what: Breakage, at_ms: u64) -> Option<u64> {
+/// Returns the time from a fault to the next instruction that a device received, in milliseconds. If the fault ended a tenure, ignores
+/// instructions from that tenure.
+fn recovery(instructions: &[&DeviceFact], what: FaultKind, at_ms: u64) -> Option<u64> {
     let before = instructions.iter().filter(|f| f.t_ms <= at_ms).filter_map(|f| f.epoch).max().unwrap_or(0);
-    let counts = |f: &&&DeviceFact| f.t_ms > at_ms && (!what.ends_a_tenure() || f.epoch > Some(before));
+    let counts = |f: &&&DeviceFact| f.t_ms > at_ms && (!what.ends_tenure() || f.epoch > Some(before));
     instructions.iter().filter(counts).map(|f| f.t_ms - at_ms).min()
 }
 
-/// The value that this share of all values does not exceed.
+/// Returns a percentile of a sorted list.
 fn percentile(sorted: &[u64], percent: usize) -> u64 {
     let at = (sorted.len() * percent).div_ceil(100).saturating_sub(1);
     sorted.get(at).copied().unwrap_or(0)
@@ -91,13 +92,13 @@ fn percentile(sorted: &[u64], percent: usize) -> u64 {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "\n{} rounds, {} facts, {} starts on devices", self.rounds, self.facts, self.starts)?;
-        writeln!(f, "Orders: {} accepted from guests; all orders ended {:?}", self.accepted, self.ended)?;
-        writeln!(f, "Instructions that devices refused: {}", self.refused)?;
+        writeln!(f, "\n{} rounds, {} recorded facts, {} tasks started", self.rounds, self.facts, self.starts)?;
+        writeln!(f, "Orders: {} accepted from guests; final status of all orders: {:?}", self.accepted, self.ended)?;
+        writeln!(f, "Instructions refused by devices: {}", self.refused)?;
         writeln!(
             f,
-            "\n{:32} {:>6} {:>9} {:>9} {:>9}   ms to the next instruction",
-            "fault", "times", "p50", "p99", "max"
+            "\n{:32} {:>6} {:>9} {:>9} {:>9}   (ms until the next instruction)",
+            "fault", "count", "p50", "p99", "max"
         )?;
         for (what, times) in &self.injected {
             let mut spans = self.recoveries.get(what).cloned().unwrap_or_default();
@@ -106,9 +107,9 @@ impl fmt::Display for Report {
             writeln!(f, "{what:32} {times:>6} {p50:>9} {p99:>9} {max:>9}")?;
         }
         let exercised: Vec<String> = self.exercised.iter().map(ToString::to_string).collect();
-        writeln!(f, "\nExercised: {}", exercised.join(", "))?;
+        writeln!(f, "\nEvents that occurred: {}", exercised.join(", "))?;
         for (invariant, broken) in &self.verdicts {
-            writeln!(f, "{:7} {invariant}", if *broken == 0 { "OK" } else { "BROKEN" })?;
+            writeln!(f, "{:7} {invariant}", if *broken == 0 { "OK" } else { "FAILED" })?;
         }
         Ok(())
     }

@@ -1,5 +1,5 @@
-//! The steps of a random schedule: what is broken, for how long, and the pause behind it. Drawn first and then done, so that a step's
-//! chances do not depend on how fast the machine is.
+//! The steps of a random schedule. Each step consists of a fault, its duration and a pause. All of them are chosen before the step runs, so
+//! that the sequence does not depend on the machine's speed.
 
 use std::fmt;
 use std::time::{Duration, Instant};
@@ -8,11 +8,11 @@ use rand::Rng;
 use rand::rngs::StdRng;
 
 use super::report::Report;
-use crate::harness::{Brokers, Dinner, Party};
+use crate::harness::{Brokers, Party, TestKitchen};
 
-/// What can be broken.
+/// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Breakage {
+pub enum FaultKind {
     KillLeader,
     KillFollower,
     KillTwo,
@@ -21,7 +21,7 @@ pub enum Breakage {
     PauseFollower,
     LeaderWithoutPeers,
     LeaderWithoutBroker,
-    LeaderOnlyHears,
+    LeaderCannotSend,
     FollowerWithoutPeers,
     DevicesWithoutBroker,
     BrokerKilled,
@@ -29,52 +29,52 @@ pub enum Breakage {
     PowerCut,
 }
 
-impl Breakage {
-    /// True where another node, or the same one again, must take charge before anything is instructed.
-    pub fn ends_a_tenure(self) -> bool {
+impl FaultKind {
+    /// Returns true if another tenure must begin before the devices get new instructions.
+    pub fn ends_tenure(self) -> bool {
         matches!(self, Self::KillLeader | Self::KillTwo | Self::KillAll | Self::PauseLeader | Self::LeaderWithoutPeers)
     }
 }
 
-impl fmt::Display for Breakage {
+impl fmt::Display for FaultKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Self::KillLeader => "leader killed",
             Self::KillFollower => "follower killed",
             Self::KillTwo => "leader and a follower killed",
-            Self::KillAll => "all three killed",
-            Self::PauseLeader => "leader stopped",
-            Self::PauseFollower => "follower stopped",
-            Self::LeaderWithoutPeers => "leader cut from its peers",
-            Self::LeaderWithoutBroker => "leader cut from a broker",
-            Self::LeaderOnlyHears => "leader hears, is not heard",
-            Self::FollowerWithoutPeers => "follower cut from its peers",
-            Self::DevicesWithoutBroker => "devices cut from a broker",
+            Self::KillAll => "all controllers killed",
+            Self::PauseLeader => "leader suspended",
+            Self::PauseFollower => "follower suspended",
+            Self::LeaderWithoutPeers => "leader cut off from peers",
+            Self::LeaderWithoutBroker => "leader cut off from a broker",
+            Self::LeaderCannotSend => "leader can receive, but not send",
+            Self::FollowerWithoutPeers => "follower cut off from peers",
+            Self::DevicesWithoutBroker => "devices cut off from a broker",
             Self::BrokerKilled => "broker killed",
             Self::BrokerWiped => "broker killed and wiped",
-            Self::PowerCut => "all devices without power",
+            Self::PowerCut => "all devices lost power",
         })
     }
 }
 
-/// One step.
+/// One step of the schedule.
 #[derive(Clone, Copy, Debug)]
 pub struct Step {
-    what: Breakage,
-    /// How long it stays broken.
-    lasts: Duration,
-    /// How long nothing is broken then.
+    what: FaultKind,
+    /// Duration of the fault.
+    duration: Duration,
+    /// Pause after the repair.
     pause: Duration,
-    /// Which of several is hit.
+    /// Selects one of several possible targets.
     which: usize,
-    /// True when former tenures' instructions are delivered behind it.
-    is_late: bool,
+    /// Whether instructions from previous tenures are published again after the repair.
+    replays_instructions: bool,
 }
 
 impl Step {
-    /// Any step that this kitchen allows.
-    pub fn draw(chance: &mut StdRng, brokers: Brokers) -> Self {
-        use Breakage::*;
+    /// Chooses a random fault that is possible with the given brokers.
+    pub fn random(rng: &mut StdRng, brokers: Brokers) -> Self {
+        use FaultKind::*;
         let always = [
             KillLeader,
             KillLeader,
@@ -85,110 +85,110 @@ impl Step {
             PauseLeader,
             PauseFollower,
             LeaderWithoutPeers,
-            LeaderOnlyHears,
+            LeaderCannotSend,
             FollowerWithoutPeers,
             DevicesWithoutBroker,
             PowerCut,
         ];
         let with_mosquitto = [LeaderWithoutBroker, BrokerKilled, BrokerWiped];
         let is_mosquitto = matches!(brokers, Brokers::Mosquitto(_));
-        let all: Vec<Breakage> =
+        let all: Vec<FaultKind> =
             always.into_iter().chain(with_mosquitto.into_iter().filter(|_| is_mosquitto)).collect();
-        let what = all[chance.random_range(0..all.len())];
-        Self::drawn(what, chance, 6_000, 4_000)
+        let what = all[rng.random_range(0..all.len())];
+        Self::with_random_times(what, rng, 6_000, 4_000)
     }
 
-    /// A kill of the leader.
-    pub fn draw_kill(chance: &mut StdRng) -> Self {
-        Self::drawn(Breakage::KillLeader, chance, 1_200, 1_500)
+    /// Creates a step that kills the leader.
+    pub fn kill_leader(rng: &mut StdRng) -> Self {
+        Self::with_random_times(FaultKind::KillLeader, rng, 1_200, 1_500)
     }
 
-    fn drawn(what: Breakage, chance: &mut StdRng, lasts_ms_max: u64, pause_ms_max: u64) -> Self {
-        let lasts = Duration::from_millis(chance.random_range(100..lasts_ms_max));
-        let pause = Duration::from_millis(chance.random_range(100..pause_ms_max));
-        Self { what, lasts, pause, which: chance.random_range(0..2), is_late: chance.random_range(0..3) == 0 }
+    fn with_random_times(what: FaultKind, rng: &mut StdRng, duration_ms_max: u64, pause_ms_max: u64) -> Self {
+        let duration = Duration::from_millis(rng.random_range(100..duration_ms_max));
+        let pause = Duration::from_millis(rng.random_range(100..pause_ms_max));
+        Self { what, duration, pause, which: rng.random_range(0..2), replays_instructions: rng.random_range(0..3) == 0 }
     }
 
-    /// Breaks it, waits, mends it, waits.
-    pub fn run(self, dinner: &mut Dinner, report: &mut Report, began: Instant) {
-        let leader = dinner.leader();
+    /// Injects the fault, repairs it after its duration, and pauses.
+    pub fn run(self, kitchen: &mut TestKitchen, report: &mut Report, began: Instant) {
+        let leader = kitchen.leader();
         let followers: Vec<u64> = [1, 2, 3].into_iter().filter(|n| *n != leader).collect();
         let follower = followers[self.which];
         let at_s = began.elapsed().as_secs_f64();
-        let lasts_s = self.lasts.as_secs_f64();
-        println!("  {at_s:6.1} s  {} for {lasts_s:.1} s (node {leader} leads)", self.what);
-        let at = self.go(dinner, leader, follower);
+        let duration_s = self.duration.as_secs_f64();
+        println!("  {at_s:6.1} s  {} for {duration_s:.1} s (leader: node {leader})", self.what);
+        let at = self.inject(kitchen, leader, follower);
         report.injected(self.what, at);
-        if self.is_late {
-            dinner.deliver_late();
+        if self.replays_instructions {
+            kitchen.replay_instructions();
         }
-        dinner.live_for(self.pause);
+        kitchen.run_for(self.pause);
     }
 
-    fn go(self, dinner: &mut Dinner, leader: u64, follower: u64) -> u64 {
+    fn inject(self, kitchen: &mut TestKitchen, leader: u64, follower: u64) -> u64 {
         match self.what {
-            Breakage::KillLeader => self.kill(dinner, &[leader]),
-            Breakage::KillFollower => self.kill(dinner, &[follower]),
-            Breakage::KillTwo => self.kill(dinner, &[leader, follower]),
-            Breakage::KillAll => self.kill(dinner, &[1, 2, 3]),
-            Breakage::PauseLeader => self.stop(dinner, leader),
-            Breakage::PauseFollower => self.stop(dinner, follower),
-            Breakage::LeaderWithoutPeers => self.part(dinner, &peers_of(leader)),
-            Breakage::LeaderWithoutBroker => self.part(dinner, &[(Party::Node(leader), self.broker(dinner))]),
-            Breakage::LeaderOnlyHears => {
-                let at = dinner.cut(&peers_of(leader));
-                self.mend_links(dinner, at)
+            FaultKind::KillLeader => self.kill(kitchen, &[leader]),
+            FaultKind::KillFollower => self.kill(kitchen, &[follower]),
+            FaultKind::KillTwo => self.kill(kitchen, &[leader, follower]),
+            FaultKind::KillAll => self.kill(kitchen, &[1, 2, 3]),
+            FaultKind::PauseLeader => self.stop(kitchen, leader),
+            FaultKind::PauseFollower => self.stop(kitchen, follower),
+            FaultKind::LeaderWithoutPeers => self.disconnect(kitchen, &peers_of(leader)),
+            FaultKind::LeaderWithoutBroker => self.disconnect(kitchen, &[(Party::Node(leader), self.broker(kitchen))]),
+            FaultKind::LeaderCannotSend => {
+                let at = kitchen.cut(&peers_of(leader));
+                self.repair_links(kitchen, at)
             }
-            Breakage::FollowerWithoutPeers => self.part(dinner, &peers_of(follower)),
-            Breakage::DevicesWithoutBroker => self.part(dinner, &[(Party::Devices, self.broker(dinner))]),
-            Breakage::BrokerKilled => self.broker_dies(dinner, false),
-            Breakage::BrokerWiped => self.broker_dies(dinner, true),
-            Breakage::PowerCut => {
-                dinner.reboot_devices();
+            FaultKind::FollowerWithoutPeers => self.disconnect(kitchen, &peers_of(follower)),
+            FaultKind::DevicesWithoutBroker => self.disconnect(kitchen, &[(Party::Devices, self.broker(kitchen))]),
+            FaultKind::BrokerKilled => self.restart_broker(kitchen, false),
+            FaultKind::BrokerWiped => self.restart_broker(kitchen, true),
+            FaultKind::PowerCut => {
+                kitchen.reboot_devices();
                 brigade::clock::boottime_ms()
             }
         }
     }
 
-    fn kill(self, dinner: &mut Dinner, nodes: &[u64]) -> u64 {
-        let at = dinner.kill(nodes);
-        dinner.live_for(self.lasts);
-        dinner.start(nodes);
-        dinner.wait_until_ready(nodes);
+    fn kill(self, kitchen: &mut TestKitchen, nodes: &[u64]) -> u64 {
+        let at = kitchen.kill(nodes);
+        kitchen.run_for(self.duration);
+        kitchen.start(nodes);
+        kitchen.wait_until_ready(nodes);
         at
     }
 
-    fn stop(self, dinner: &mut Dinner, node: u64) -> u64 {
-        let at = dinner.pause(node);
-        dinner.live_for(self.lasts);
-        dinner.resume(node);
+    fn stop(self, kitchen: &mut TestKitchen, node: u64) -> u64 {
+        let at = kitchen.pause(node);
+        kitchen.run_for(self.duration);
+        kitchen.resume(node);
         at
     }
 
-    fn part(self, dinner: &mut Dinner, links: &[(Party, Party)]) -> u64 {
-        let at = dinner.part(links);
-        self.mend_links(dinner, at)
+    fn disconnect(self, kitchen: &mut TestKitchen, links: &[(Party, Party)]) -> u64 {
+        let at = kitchen.disconnect(links);
+        self.repair_links(kitchen, at)
     }
 
-    fn mend_links(self, dinner: &mut Dinner, at: u64) -> u64 {
-        dinner.live_for(self.lasts);
-        dinner.heal();
+    fn repair_links(self, kitchen: &mut TestKitchen, at: u64) -> u64 {
+        kitchen.run_for(self.duration);
+        kitchen.heal();
         at
     }
 
-    fn broker_dies(self, dinner: &mut Dinner, is_wiped: bool) -> u64 {
-        let number = dinner.mosquittos()[self.which % dinner.mosquittos().len()];
-        let at = dinner.kill_broker(number);
-        dinner.live_for(self.lasts);
+    fn restart_broker(self, kitchen: &mut TestKitchen, is_wiped: bool) -> u64 {
+        let number = kitchen.mosquittos()[self.which % kitchen.mosquittos().len()];
+        let at = kitchen.kill_broker(number);
+        kitchen.run_for(self.duration);
         if is_wiped {
-            dinner.wipe_broker(number);
+            kitchen.wipe_broker(number);
         }
-        dinner.start_broker(number);
+        kitchen.start_broker(number);
         at
     }
 
-    fn broker(self, dinner: &Dinner) -> Party {
-        let mosquittos = dinner.mosquittos();
+    fn broker(self, kitchen: &TestKitchen) -> Party {
+        let mosquittos = kitchen.mosquittos();
         match mosquittos.len() {
             0 => Party::Node(1 + self.which as u64),
             count => Party::Broker(mosquittos[self.which % count]),
@@ -196,7 +196,7 @@ impl Step {
     }
 }
 
-/// The links of a node with the other two.
+/// Returns the links between a node and the other two nodes.
 fn peers_of(node: u64) -> Vec<(Party, Party)> {
     let others = [1, 2, 3].into_iter().filter(|n| *n != node);
     others.map(|other| (Party::Node(node), Party::Node(other))).collect()

@@ -1,7 +1,7 @@
-//! The main backend with many kitchens: what an idle kitchen costs, and how fast orders are taken, routed and delivered.
+//! Measures the main backend with many kitchens: the cost of idle kitchens, and how fast orders are accepted, routed and delivered.
 //!
-//! One backend process, as `brigade backend`; kitchens and clients are tasks of this process and speak HTTP over loopback. Both share the
-//! machine, so the rates are what is left for the backend beside its callers.
+//! The backend runs as a separate process, `brigade backend`. The simulated kitchens and clients are tasks of the benchmark process, and
+//! use HTTP over loopback. They share the machine with the backend, and take CPU time away from it.
 
 use std::process::Stdio;
 use std::sync::Arc;
@@ -16,69 +16,69 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::Distribution;
-use super::pool::{Bench, first_request, kitchen, load};
+use super::pool::{Bench, first_request, load, simulate_kitchen};
 use super::process::{cpu_ms, resident_mib};
 use brigade::cli::backend::raise_open_files;
 use brigade_backend::routing::{Candidate, KitchenState, Wanted, choose_kitchen};
 use brigade_protocol::Id;
 
-/// Clients that place orders at once.
+/// Number of concurrent clients.
 const CLIENTS: usize = 32;
-/// How long idle kitchens are watched, and orders are placed: by one client, and by many.
+/// Durations of the measurements: idle kitchens, orders from one client, and orders from many clients.
 const IDLE: Duration = Duration::from_secs(30);
 const ALONE: Duration = Duration::from_secs(5);
 const LOAD: Duration = Duration::from_secs(10);
 pub(super) const TOKEN: &str = "bench-operator";
 
-/// What was measured, by number of kitchens.
+/// Results of the measurement.
 #[derive(Debug, Serialize)]
 pub struct Figures {
     database: &'static str,
-    /// One order routed over 1,000 kitchens, in memory.
+    /// Time to choose one of 1,000 kitchens for an order, in memory.
     routing_us: Distribution,
     sizes: Vec<Size>,
 }
 
-/// What was measured with so many kitchens.
+/// Results for a given number of kitchens.
 #[derive(Debug, Serialize)]
 struct Size {
     kitchens: usize,
-    /// Exchanges of all kitchens per second, while there is nothing to do.
+    /// Exchange requests per second from all idle kitchens together.
     idle_exchanges_per_s: f64,
-    /// Bodies of those, both ways.
+    /// Total size of the request and response bodies of these exchanges, in bytes per second.
     idle_bytes_per_s: f64,
-    /// The backend's processor time in that time, in percent of one core.
+    /// CPU usage of the idle backend, as a percentage of one core.
     idle_cpu_pct: f64,
-    /// The backend's memory.
+    /// Resident memory of the backend.
     resident_mib: f64,
-    /// From the request of a client that is alone until its answer …
+    /// Time from request to response, with a single client.
     alone_placed_ms: Distribution,
-    /// … and until the kitchen has the order.
+    /// Time from the request until the kitchen has received the order, with a single client.
     alone_delivered_ms: Distribution,
     /// Orders placed, routed and acknowledged per second, with many clients.
     orders_per_s: f64,
-    /// The backend's processor time for one order with its delivery and its end, in milliseconds.
+    /// CPU time that the backend needs for one order, including its delivery and completion, in milliseconds.
     cpu_ms_per_order: f64,
-    /// From a client's request to its answer.
+    /// Time from request to response, with many clients.
     placed_ms: Distribution,
-    /// From a client's request until the kitchen has the order.
+    /// Time from the request until the kitchen has received the order, with many clients.
     delivered_ms: Distribution,
 }
 
-/// Measures with 10, 100 and 1,000 kitchens.
+/// Measures the backend with 10, 100 and 1,000 kitchens.
 pub async fn measure(database: Option<&str>, stop: &CancellationToken) -> Result<Figures> {
     raise_open_files();
     let mut sizes = Vec::new();
     for kitchens in [10, 100, 1_000] {
         if !stop.is_cancelled() {
-            sizes.push(size(kitchens, database).await?);
+            sizes.push(measure_kitchens(kitchens, database).await?);
         }
     }
     let database = if database.is_some() { "PostgreSQL" } else { "SQLite" };
     Ok(Figures { database, routing_us: routing_us()?, sizes })
 }
 
-/// How long `choose_kitchen` takes over 1,000 kitchens, in microseconds.
+/// Measures how long `choose_kitchen` takes with 1,000 kitchens, in microseconds.
 fn routing_us() -> Result<Distribution> {
     let report = first_request()?.report.unwrap_or_default();
     let ids: Vec<Id> = (0..1_000).map(|n| format!("k{n}").parse()).collect::<Result<_, _>>()?;
@@ -101,20 +101,20 @@ fn routing_us() -> Result<Distribution> {
     Ok(Distribution::of(took.collect()))
 }
 
-async fn size(kitchens: usize, database: Option<&str>) -> Result<Size> {
+async fn measure_kitchens(kitchens: usize, database: Option<&str>) -> Result<Size> {
     let dir = tempfile::tempdir()?;
     let file = format!("sqlite://{}", dir.path().join("bench.db").display());
     let (mut backend, url) = start(database.unwrap_or(&file)).await?;
-    let pid = backend.id().context("the backend runs")?;
+    let pid = backend.id().context("the backend has exited")?;
     let bench = Arc::new(Bench::new(url));
     let run = format!("{:x}", rand::random::<u32>());
     let mut tasks = JoinSet::new();
     for n in 0..kitchens {
         let id: Id = format!("k{run}-{n}").parse()?;
         let token = bench.register(&id).await?;
-        tasks.spawn(kitchen(bench.clone(), id, token));
+        tasks.spawn(simulate_kitchen(bench.clone(), id, token));
     }
-    // Everybody has reported and waits.
+    // Give all kitchens time to send their first report and become idle.
     tokio::time::sleep(Duration::from_secs(3)).await;
     let (before, cpu) = (bench.counts(), cpu_ms(pid)?);
     tokio::time::sleep(IDLE).await;
@@ -151,21 +151,21 @@ async fn start(database: &str) -> Result<(Child, String)> {
     command.env("BRIGADE_BACKEND_OPERATOR_TOKEN", TOKEN).env("RUST_LOG", "error").kill_on_drop(true);
     let mut child = command.stdout(Stdio::piped()).spawn()?;
     let mut line = String::new();
-    BufReader::new(child.stdout.take().context("it is piped")?).read_line(&mut line).await?;
+    BufReader::new(child.stdout.take().context("the backend has no standard output")?).read_line(&mut line).await?;
     let url = line.trim().strip_prefix("listens at ").context("the backend did not start")?;
     Ok((child, url.to_owned()))
 }
 
 impl Figures {
-    /// The table.
+    /// Prints the table.
     pub fn print(&self) {
-        println!("backend on {}: {CLIENTS} clients, kitchens over loopback; p50 / p99", self.database);
+        println!("backend on {}: {CLIENTS} clients, kitchens over loopback; p50 / p99 in ms", self.database);
         println!(
-            "  one order routed over 1,000 kitchens: p50 {:.0} µs, p99 {:.0} µs",
+            "  routing one order among 1,000 kitchens: p50 {:.0} µs, p99 {:.0} µs",
             self.routing_us.p50, self.routing_us.p99
         );
         println!(
-            "  kitchens  idle/s  bytes/s  cpu %  MiB  alone placed, delivered ms  orders/s  cpu ms  placed ms       delivered ms"
+            "  kitchens  idle/s  bytes/s  cpu %  MiB  1 client placed, delivered  orders/s  cpu ms  placed          delivered"
         );
         for s in &self.sizes {
             let pair = |d: &Distribution| format!("{:.1} / {:.1}", d.p50, d.p99);

@@ -1,6 +1,6 @@
-//! A broker in a process of its own: mosquitto where it is installed, as at a site, else this program's.
+//! A broker in its own process: mosquitto if it is installed, otherwise `brigade broker`.
 //!
-//! So a replica's death is not also a broker's, and a replica's memory and processor time are its own.
+//! Because it is a separate process, it survives when a replica is killed, and does not count towards a replica's memory and CPU time.
 
 use std::ffi::OsStr;
 use std::net::SocketAddr;
@@ -15,10 +15,10 @@ use tokio::time::{Instant, sleep};
 use super::process;
 use brigade_net::loopback::Claim;
 
-/// How long it may take to listen.
+/// Maximum time for the broker to start listening.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// A running broker. Dropping it kills it.
+/// A running broker, which is killed when this value is dropped.
 pub(super) struct Broker {
     child: Child,
     address: SocketAddr,
@@ -27,43 +27,43 @@ pub(super) struct Broker {
 }
 
 impl Broker {
-    /// Starts one that keeps its files in this folder.
+    /// Starts a broker that keeps its files in the given directory.
     pub(super) async fn start(dir: &Path) -> Result<Self> {
         let claim = Claim::of(1)?;
         let address = claim.addresses()[0];
         let child = spawn(address, dir)?;
         let broker = Self { child, address, dir: dir.to_owned(), _claim: claim };
-        broker.wait_until_it_listens().await?;
+        broker.wait_until_listening().await?;
         Ok(broker)
     }
 
-    /// Which program it is.
-    pub(super) fn make() -> &'static str {
+    /// Returns the name of the broker program.
+    pub(super) fn program_name() -> &'static str {
         if process::installed("mosquitto").is_some() { "mosquitto" } else { "brigade broker" }
     }
 
-    /// Its address for clients.
+    /// Returns the URL for clients.
     pub(super) fn url(&self) -> String {
         format!("mqtt://{}", self.address)
     }
 
-    /// SIGKILL, without waiting for the end.
+    /// Sends SIGKILL, without waiting for the process to end.
     pub(super) fn kill(&mut self) -> Result<()> {
         Ok(self.child.start_kill()?)
     }
 
-    /// Starts it again, at the same address and with an empty memory.
-    pub(super) async fn revive(&mut self) -> Result<()> {
+    /// Restarts a killed broker at the same address, without its previous state.
+    pub(super) async fn restart(&mut self) -> Result<()> {
         self.child.wait().await?;
         self.child = spawn(self.address, &self.dir)?;
-        self.wait_until_it_listens().await
+        self.wait_until_listening().await
     }
 
-    async fn wait_until_it_listens(&self) -> Result<()> {
+    async fn wait_until_listening(&self) -> Result<()> {
         let limit = Instant::now() + PATIENCE;
         while TcpStream::connect(self.address).await.is_err() {
             if Instant::now() > limit {
-                bail!("{} does not listen at {}", Self::make(), self.address);
+                bail!("{} is not listening on {}", Self::program_name(), self.address);
             }
             sleep(Duration::from_millis(5)).await;
         }

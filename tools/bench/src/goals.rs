@@ -1,4 +1,4 @@
-//! What is wanted of these figures, and whether this run kept it. Nothing fails here: machines differ, and a busy one keeps nothing.
+//! Goals for the figures, and whether this run meets them. A missed goal does not fail the run, because machines differ and may be busy.
 
 use serde::Serialize;
 
@@ -7,28 +7,25 @@ use super::failover::Fault;
 use super::rivals::Rival;
 use super::rows::{election_max_ms, ratio, short};
 
-/// One wish.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(super) struct Goal {
-    /// What is looked at.
+    /// Name of the figure.
     pub(super) what: &'static str,
-    /// What this run has: a ratio, unless `unit` says otherwise.
+    /// Value in this run.
     pub(super) value: f64,
-    /// `ms`, `%`, `MiB`; empty for ratios and counts.
+    /// `ms`, `%` or `MiB`; empty for ratios and counts.
     pub(super) unit: &'static str,
-    /// What is wanted.
+    /// Limit for the value.
     pub(super) wanted: Wanted,
-    /// Whether it is so.
+    /// True if the value meets the limit.
     pub(super) kept: bool,
 }
 
-/// The side on which the value must be. Its own limit counts as kept.
+/// An inclusive limit for a value.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Wanted {
-    /// At most so much.
     AtMost(f64),
-    /// At least so much.
     AtLeast(f64),
 }
 
@@ -47,7 +44,7 @@ fn goal(what: &'static str, unit: &'static str, wanted: Wanted, value: Option<f6
 }
 
 impl Figures {
-    /// Every wish that this run has figures for.
+    /// Returns all goals for which this run has figures.
     pub(super) fn goals(&self) -> Vec<Goal> {
         use Wanted::{AtLeast, AtMost};
         let fault = |fault| self.failover.as_ref()?.instructed_ms.get(&fault).map(|s| s.distribution.p50);
@@ -64,19 +61,19 @@ impl Figures {
         [
             goal("order, 1 client / bare log", "", AtMost(1.5), over(self.order_ms(1), self.commit_ms())),
             goal(
-                "orders per s / puts of etcd, 256 clients",
+                "orders / etcd puts per s, 256 clients",
                 "",
                 AtLeast(3.0),
                 over(self.orders_per_s(256), etcd.and_then(|e| puts_per_s(e, 256))),
             ),
             goal(
-                "accepted → instruction / commit + message",
+                "response → instruction / commit + message",
                 "",
                 AtMost(2.0),
                 over(accepted, self.commit_and_message_ms()),
             ),
             goal(
-                "asked → instruction / commit + message",
+                "request → instruction / commit + message",
                 "",
                 AtMost(2.0),
                 over(instructed, self.commit_and_message_ms()),
@@ -84,12 +81,12 @@ impl Figures {
             goal("leader killed / etcd's leader killed", "", AtMost(0.1), over(killed, etcd_killed)),
             goal("leader killed", "ms", AtMost(100.0), killed),
             goal("leader frozen / election timeout", "", AtMost(2.5), over(frozen, Some(election_max_ms()))),
-            goal("handed over", "ms", AtMost(30.0), fault(Fault::HandedOver)),
+            goal("leadership handed over", "ms", AtMost(30.0), fault(Fault::HandedOver)),
             goal("orders lost", "", AtMost(0.0), counted(|f| f.lost)),
-            goal("work doubled", "", AtMost(0.0), counted(|f| f.doubled)),
-            goal("elections while orders are taken", "", AtMost(0.0), self.elections()),
-            goal("idle replica, of a core", "%", AtMost(1.0), idle(|i| &i.cpu_pct)),
-            goal("idle replica", "MiB", AtMost(40.0), idle(|i| &i.resident_mib)),
+            goal("work done twice", "", AtMost(0.0), counted(|f| f.doubled)),
+            goal("elections under load", "", AtMost(0.0), self.elections()),
+            goal("CPU usage of an idle replica", "%", AtMost(1.0), idle(|i| &i.cpu_pct)),
+            goal("memory of an idle replica", "MiB", AtMost(40.0), idle(|i| &i.resident_mib)),
         ]
         .into_iter()
         .flatten()
@@ -115,18 +112,18 @@ fn puts_per_s(rival: &Rival, clients: usize) -> Option<f64> {
     rival.steps.iter().find(|step| step.clients == clients).map(|step| step.per_s)
 }
 
-/// Prints the wishes.
+/// Prints the goals.
 pub(super) fn print(goals: &[Goal]) {
     if goals.is_empty() {
         return;
     }
-    println!("\n{:<44} {:>9}   wanted", "wanted of this", "");
+    println!("\n{:<44} {:>9}   goal", "goals", "");
     for goal in goals {
         let wanted = match goal.wanted {
             Wanted::AtMost(limit) => format!("≤ {limit}"),
             Wanted::AtLeast(limit) => format!("≥ {limit}"),
         };
-        let (value, kept) = (short(goal.value), if goal.kept { "kept" } else { "NOT KEPT" });
+        let (value, kept) = (short(goal.value), if goal.kept { "met" } else { "NOT MET" });
         println!("  {:<42} {value:>9}   {wanted} {}  {kept}", goal.what, goal.unit);
     }
 }
@@ -143,14 +140,14 @@ mod tests {
     }
 
     #[test]
-    fn a_wish_without_figures_is_left_out() {
+    fn goal_without_figures_is_omitted() {
         assert_eq!(Figures::default().goals(), []);
         let figures = Figures { bare: Some(bare::Figures { steps: vec![step(1, 900.0, 1.0)] }), ..Figures::default() };
-        assert_eq!(figures.goals(), [], "there is nothing to compare the bare log with");
+        assert_eq!(figures.goals(), [], "the bare log can't be compared with anything");
     }
 
     #[test]
-    fn a_failover_is_held_against_etcds() {
+    fn failover_is_compared_with_etcd() {
         let mut failover = failover::Figures { lost: 1, ..failover::Figures::default() };
         failover.instructed_ms.insert(Fault::Killed, Spread::of(vec![150.0]));
         let etcd = Rival { killed_ms: Some(Spread::of(vec![1_600.0])), ..Rival::default() };
@@ -160,6 +157,6 @@ mod tests {
         assert_eq!(kept("leader killed / etcd's leader killed"), Some((0.09375, true)));
         assert_eq!(kept("leader killed"), Some((150.0, false)));
         assert_eq!(kept("orders lost"), Some((1.0, false)));
-        assert_eq!(kept("work doubled"), Some((0.0, true)));
+        assert_eq!(kept("work done twice"), Some((0.0, true)));
     }
 }

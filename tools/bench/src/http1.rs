@@ -1,6 +1,7 @@
-//! One kept connection that speaks HTTP/1.1: the client of every measurement that goes through HTTP, here and at the rivals.
+//! A persistent HTTP/1.1 connection. All measurements over HTTP use it, for Brigade as well as for the compared systems.
 //!
-//! Client and servers share the machine, so this is hyper's bare connection: without pool, redirects and decompression.
+//! Clients and servers share the machine. To save CPU time, this uses hyper's plain connections, without pooling, redirects or
+//! decompression.
 
 use std::net::SocketAddr;
 
@@ -13,17 +14,13 @@ use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 
-/// An answer.
 #[derive(Debug)]
-pub(super) struct Answer {
-    /// The status code.
+pub(super) struct Response {
     pub(super) status: StatusCode,
-    /// The body.
     pub(super) body: Bytes,
 }
 
-impl Answer {
-    /// True for 200 to 299.
+impl Response {
     pub(super) fn is_success(&self) -> bool {
         self.status.is_success()
     }
@@ -37,23 +34,23 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    /// Connects, without Nagle's delay.
+    /// Connects, with Nagle's algorithm disabled.
     pub(super) async fn open(address: SocketAddr) -> Result<Self> {
         let stream = TcpStream::connect(address).await.with_context(|| format!("connect to {address}"))?;
         stream.set_nodelay(true)?;
         let (sender, connection) = handshake(TokioIo::new(stream)).await?;
-        // An error ends the next request, too.
+        // A connection error also makes the next request fail, so it can be ignored here.
         tokio::spawn(async { drop(connection.await) });
         Ok(Self { sender, host: address.to_string() })
     }
 
-    /// Sends a request with a JSON body, or without one, and reads the whole answer.
-    pub(super) async fn ask(&mut self, method: &str, path: &str, body: &str) -> Result<Answer> {
+    /// Sends a request with a JSON body, which may be empty, and reads the whole response.
+    pub(super) async fn send(&mut self, method: &str, path: &str, body: &str) -> Result<Response> {
         let request = Request::builder().method(method).uri(path).header(HOST, &self.host);
         let request = request.header(CONTENT_TYPE, "application/json").body(Full::from(body.to_owned()))?;
         self.sender.ready().await?;
-        let answer = self.sender.send_request(request).await?;
-        let status = answer.status();
-        Ok(Answer { status, body: answer.into_body().collect().await?.to_bytes() })
+        let response = self.sender.send_request(request).await?;
+        let status = response.status();
+        Ok(Response { status, body: response.into_body().collect().await?.to_bytes() })
     }
 }

@@ -1,6 +1,6 @@
-//! What a replica takes when nothing happens, and how long one takes to come back.
+//! Measures the memory and CPU time of idle replicas, and how long a replica takes to restart.
 //!
-//! A kitchen at life's own speed with its line of devices, which only say that they live. Its broker is a process of its own.
+//! The kitchen runs at real-time speed, and its devices send only heartbeats. Its broker is a separate process.
 
 use std::time::{Duration, Instant};
 
@@ -12,50 +12,50 @@ use tokio_util::sync::CancellationToken;
 use super::Spread;
 use super::http1::Connection;
 use super::intake::Customer;
-use super::kitchen::Open;
+use super::kitchen::RunningKitchen;
 use super::load;
-use super::process::{Used, Watched};
+use super::process::{ResourceUsage, UsageMeasurement};
 
-/// After the kitchen has opened, before it counts as idle.
+/// Time after which a newly started kitchen is considered idle.
 const SETTLING: Duration = Duration::from_secs(3);
-/// Clients and span of the orders that the restarted replica finds.
+/// Number of clients and duration of the load before the restarts.
 const CLIENTS: usize = 16;
 const LOAD: Duration = Duration::from_secs(4);
-/// How often a replica is killed and started again.
+/// Number of restarts.
 const RESTARTS: usize = 10;
-/// How long it may take.
+/// Maximum duration of a restart.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two questions whether it is ready.
-const AGAIN: Duration = Duration::from_millis(2);
+/// Interval between two readiness checks.
+const RETRY_INTERVAL: Duration = Duration::from_millis(2);
 
-/// What was measured.
+/// Results of the measurement.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
-    /// Each replica's processor time, in percent of one core, the leader's first …
+    /// CPU usage of each replica, as a percentage of one core. The leader comes first.
     pub(super) cpu_pct: Vec<f64>,
-    /// … and its memory, in MiB.
+    /// Memory of each replica in MiB, in the same order.
     pub(super) resident_mib: Vec<f64>,
-    /// Open orders that a replica finds when it starts again …
+    /// Number of open orders that the restarted replica loads.
     pub(super) open_orders: Option<usize>,
-    /// … and from the start of its process until it is ready (`/readyz`).
+    /// Time from the start of the process until it is ready (`/readyz`).
     pub(super) restart_ms: Spread,
 }
 
-/// Watches an idle kitchen for so long, then kills and starts a follower again and again.
+/// Observes an idle kitchen for `span`, then restarts a follower several times.
 pub(super) async fn measure(span: Duration, stop: &CancellationToken) -> Result<Figures> {
-    let mut open = Open::start_without_admission(stop).await?;
+    let mut open = RunningKitchen::start_without_admission(stop).await?;
     let leader = open.leader().await?;
     sleep(SETTLING).await;
-    let watched = Watched::begin(open.pids_from(leader))?;
+    let watched = UsageMeasurement::begin(open.pids_from(leader))?;
     sleep(span).await;
-    let Used { cpu_pct, resident_mib } = watched.end()?;
+    let ResourceUsage { cpu_pct, resident_mib } = watched.end()?;
     let (open_orders, restart_ms) = restarts(&mut open).await?;
     open.stop().await;
     Ok(Figures { cpu_pct, resident_mib, open_orders, restart_ms })
 }
 
-/// Fills the kitchen with orders; then a follower is killed, started again, and asked until it is ready.
-async fn restarts(open: &mut Open) -> Result<(Option<usize>, Spread)> {
+/// Fills the kitchen with orders, then kills and restarts a follower several times.
+async fn restarts(open: &mut RunningKitchen) -> Result<(Option<usize>, Spread)> {
     let mut clients = Vec::new();
     for n in 0..CLIENTS {
         clients.push(Customer::open(open.leader_address().await?, n).await?);
@@ -65,26 +65,26 @@ async fn restarts(open: &mut Open) -> Result<(Option<usize>, Spread)> {
     let mut took = Vec::new();
     for _ in 0..RESTARTS {
         if !open.processes.kill(follower)? {
-            bail!("node {follower} was not there to be killed");
+            bail!("can't kill node {follower}: it is not running");
         }
-        // Its ports and its directory are free once the process is gone.
+        // Wait until the process is gone and its ports and directory are free.
         sleep(Duration::from_millis(500)).await;
         let began = Instant::now();
         open.processes.restart(follower)?;
-        took.push(until_ready(open, follower, began).await?);
+        took.push(wait_until_ready(open, follower, began).await?);
     }
     Ok((open_orders, Spread::of_spans(&took)))
 }
 
-async fn until_ready(open: &Open, node: u64, began: Instant) -> Result<Duration> {
+async fn wait_until_ready(open: &RunningKitchen, node: u64, began: Instant) -> Result<Duration> {
     let address = open.address(node)?;
     while began.elapsed() < PATIENCE {
         if let Ok(mut api) = Connection::open(address).await
-            && api.ask("GET", "/readyz", "").await.is_ok_and(|answer| answer.is_success())
+            && api.send("GET", "/readyz", "").await.is_ok_and(|response| response.is_success())
         {
             return Ok(began.elapsed());
         }
-        sleep(AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
     bail!("node {node} was not ready within {} s", PATIENCE.as_secs())
 }

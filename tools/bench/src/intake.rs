@@ -1,7 +1,8 @@
-//! Orders, acknowledged when a majority has them on disk and the leader has applied them: 1, 16, 64 and 256 clients, through the whole API.
+//! Measures how fast orders are accepted through the full API, with 1, 16, 64 and 256 clients. An order is acknowledged after a majority
+//! has stored it on disk and the leader has applied it.
 //!
-//! Each number of clients has a kitchen of its own, which nobody ordered from before: what waits in a kitchen makes each further order
-//! dearer, and the last would pay for the first. No order is refused for want of capacity.
+//! Each number of clients is measured with a new kitchen, because every open order makes new orders more expensive. The kitchens are
+//! configured never to refuse orders for lack of capacity.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -11,69 +12,69 @@ use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use super::http1::Connection;
-use super::kitchen::Open;
-use super::load::{self, Asks, CLIENTS, Step};
-use super::process::{Used, Watched};
+use super::kitchen::RunningKitchen;
+use super::load::{self, CLIENTS, Step, WriteClient};
+use super::process::{ResourceUsage, UsageMeasurement};
 
-/// What an order of one pizza is, as a request's body.
+/// Request body of an order for one pizza.
 pub(super) const ORDER: &str = r#"{"items":["margherita"]}"#;
 
-/// What was measured.
+/// Results of the measurement.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
-    /// One for each number of clients.
-    pub(super) steps: Vec<Taken>,
+    /// One result for each number of clients.
+    pub(super) steps: Vec<IntakeStep>,
 }
 
-/// What was measured with so many clients.
+/// Results for a given number of clients.
 #[derive(Debug, Serialize)]
-pub(super) struct Taken {
-    /// Orders and answers.
+pub(super) struct IntakeStep {
+    /// Rate and latency of the orders.
     #[serde(flatten)]
     pub(super) step: Step,
-    /// Orders that were open at the end.
+    /// Number of open orders at the end.
     open_orders: Option<usize>,
-    /// Elections meanwhile: with any, a leader that was at work was taken for dead.
+    /// Number of elections under load. Any election means that a busy leader was wrongly considered dead.
     pub(super) elections: u64,
-    /// Each replica's processor time meanwhile, in percent of one core, the leader's first …
+    /// CPU usage of each replica under load, as a percentage of one core. The leader comes first.
     pub(super) cpu_pct: Vec<f64>,
-    /// … and its memory at the end, in MiB.
+    /// Memory of each replica at the end in MiB, in the same order.
     pub(super) resident_mib: Vec<f64>,
 }
 
-/// Measures each number of clients for so long.
+/// Measures each number of clients for `span`.
 pub(super) async fn measure(span: Duration, stop: &CancellationToken) -> Result<Figures> {
     let mut steps = Vec::new();
     for clients in CLIENTS {
-        steps.push(take(clients, span, stop).await?);
+        steps.push(measure_clients(clients, span, stop).await?);
     }
     Ok(Figures { steps })
 }
 
-async fn take(count: usize, span: Duration, stop: &CancellationToken) -> Result<Taken> {
-    let open = Open::start_without_admission(stop).await?;
+async fn measure_clients(count: usize, span: Duration, stop: &CancellationToken) -> Result<IntakeStep> {
+    let open = RunningKitchen::start_without_admission(stop).await?;
     let (leader, address) = (open.leader().await?, open.leader_address().await?);
     let mut clients = Vec::new();
     for n in 0..count {
         clients.push(Customer::open(address, n).await?);
     }
     let before = term(address).await?;
-    let watched = Watched::begin(open.pids_from(leader))?;
+    let watched = UsageMeasurement::begin(open.pids_from(leader))?;
     let step = load::run(clients, span).await?;
-    let Used { cpu_pct, resident_mib } = watched.end()?;
+    let ResourceUsage { cpu_pct, resident_mib } = watched.end()?;
     let (open_orders, elections) = (open.client.open_orders().await, term(address).await?.saturating_sub(before));
     open.stop().await;
-    Ok(Taken { step, open_orders, elections, cpu_pct, resident_mib })
+    Ok(IntakeStep { step, open_orders, elections, cpu_pct, resident_mib })
 }
 
-/// Raft's term, as a replica knows it: it grows with each election.
+/// Returns the Raft term according to one replica. Each election increases it.
 async fn term(address: SocketAddr) -> Result<u64> {
-    let answer = Connection::open(address).await?.ask("GET", "/v1/cluster?consistency=stale", "").await?;
-    let cluster: serde_json::Value = serde_json::from_slice(&answer.body)?;
-    cluster["term"].as_u64().context("a replica has a term")
+    let response = Connection::open(address).await?.send("GET", "/v1/cluster?consistency=stale", "").await?;
+    let cluster: serde_json::Value = serde_json::from_slice(&response.body)?;
+    cluster["term"].as_u64().context("the replica's status has no term")
 }
 
-/// A client that orders one pizza after the other.
+/// A client that places one order after another.
 pub(super) struct Customer {
     connection: Connection,
     name: usize,
@@ -81,20 +82,20 @@ pub(super) struct Customer {
 }
 
 impl Customer {
-    /// Connects; `name` tells this one's orders from others'.
+    /// Connects. `name` makes this client's order IDs unique.
     pub(super) async fn open(address: SocketAddr, name: usize) -> Result<Self> {
         Ok(Self { connection: Connection::open(address).await?, name, orders: 0 })
     }
 }
 
-impl Asks for Customer {
-    async fn ask(&mut self) -> Result<bool> {
+impl WriteClient for Customer {
+    async fn send(&mut self) -> Result<bool> {
         self.orders += 1;
         let path = format!("/v1/orders/bench-{}-{}", self.name, self.orders);
-        let answer = self.connection.ask("PUT", &path, ORDER).await?;
-        if answer.status.is_client_error() {
-            bail!("an order was refused: {}", String::from_utf8_lossy(&answer.body));
+        let response = self.connection.send("PUT", &path, ORDER).await?;
+        if response.status.is_client_error() {
+            bail!("the order was refused: {}", String::from_utf8_lossy(&response.body));
         }
-        Ok(answer.is_success())
+        Ok(response.is_success())
     }
 }

@@ -1,4 +1,4 @@
-//! A kitchen of three processes that is open, for one measurement, with brokers in processes of their own.
+//! A running kitchen for one measurement. Its three replicas and its brokers are separate processes.
 
 use std::net::SocketAddr;
 
@@ -10,30 +10,30 @@ use super::broker::Broker;
 use brigade::cli::local::{Client, Plan, Processes, Record, Site, wait_until_open};
 use brigade_kitchen::Settings;
 
-/// A kitchen, until it is dropped. `stop` ends it in order.
-pub(super) struct Open {
+/// A running kitchen. Dropping it kills its processes; `stop` shuts them down cleanly.
+pub(super) struct RunningKitchen {
     pub(super) site: Site,
     pub(super) processes: Processes,
     pub(super) client: Client,
-    /// The brokers outside of the replicas, with the folder where they keep their files.
+    /// Brokers in separate processes. Their files are in `_dir`.
     pub(super) brokers: Vec<Broker>,
     _dir: TempDir,
 }
 
-impl Open {
-    /// Opens a kitchen that is so many times as fast as life, with so many brokers.
+impl RunningKitchen {
+    /// Starts a kitchen with the given speed factor and number of brokers.
     pub(super) async fn start(speed: u64, brokers: usize, stop: &CancellationToken) -> Result<Self> {
         Self::start_with(Plan { speed, ..Plan::default() }, brokers, stop).await
     }
 
-    /// Opens a kitchen that refuses no order for want of capacity: what is measured then is the taking of orders, not their making. Four times
-    /// as fast as life, so that what waits after some seconds can be made within the longest time that may be set.
+    /// Starts a kitchen that never refuses an order for lack of capacity, to measure how fast it accepts orders. It runs at four times
+    /// real-time speed. Otherwise, the delay caused by a few seconds of orders could exceed the maximum that can be configured.
     pub(super) async fn start_without_admission(stop: &CancellationToken) -> Result<Self> {
         let settings = Settings { open_pizzas_max: 1_000_000, admit_late_ms: 2_592_000_000, ..Settings::default() };
         Self::start_with(Plan { speed: 4, settings, ..Plan::default() }, 1, stop).await
     }
 
-    /// Opens a kitchen by this plan, with so many brokers.
+    /// Starts a kitchen from a plan, with the given number of brokers.
     pub(super) async fn start_with(plan: Plan, brokers: usize, stop: &CancellationToken) -> Result<Self> {
         let dir = tempfile::Builder::new().prefix("brigade-brokers-").tempdir()?;
         let mut running = Vec::new();
@@ -46,7 +46,7 @@ impl Open {
         Ok(open)
     }
 
-    /// Opens a kitchen by this plan, whose brokers are the caller's or in the replicas.
+    /// Starts a kitchen from a plan, without starting brokers.
     pub(super) async fn start_on(plan: Plan, stop: &CancellationToken) -> Result<Self> {
         let site = Site::lay_out(&plan)?;
         let mut processes = Processes::start(&site)?;
@@ -55,41 +55,41 @@ impl Open {
         Ok(Self { site, processes, client, brokers: Vec::new(), _dir: tempfile::tempdir()? })
     }
 
-    /// Which node leads.
+    /// Returns the leader's node number.
     pub(super) async fn leader(&self) -> Result<u64> {
-        self.client.leader().await.context("nobody leads")
+        self.client.leader().await.context("the kitchen has no leader")
     }
 
-    /// Where a node's API listens.
+    /// Returns the API address of a node.
     pub(super) fn address(&self, node: u64) -> Result<SocketAddr> {
-        let api = self.site.api(node).context("the node is none of ours")?;
+        let api = self.site.api(node).context("the node does not belong to this kitchen")?;
         Ok(api.trim_start_matches("http://").parse()?)
     }
 
-    /// Where the leader's API listens: orders go there, as a client that knows it would send them.
+    /// Returns the leader's API address, to which clients send their orders.
     pub(super) async fn leader_address(&self) -> Result<SocketAddr> {
         self.address(self.leader().await?)
     }
 
-    /// A node that does not lead.
+    /// Returns the number of a node that is not the leader.
     pub(super) async fn follower(&self) -> Result<u64> {
         let leader = self.leader().await?;
-        self.site.nodes().find(|node| *node != leader).context("a kitchen has three replicas")
+        self.site.nodes().find(|node| *node != leader).context("the kitchen has no follower")
     }
 
-    /// The replicas' processes, this node's first.
+    /// Returns the process IDs of the replicas, starting with that of the given node.
     pub(super) fn pids_from(&self, node: u64) -> Vec<u32> {
         let mut nodes: Vec<u64> = self.site.nodes().collect();
         nodes.sort_by_key(|other| *other != node);
         nodes.into_iter().filter_map(|node| self.processes.pid(node)).collect()
     }
 
-    /// What the devices physically did.
+    /// Returns the devices' record of physical events.
     pub(super) fn record(&self) -> Result<Record> {
         Record::read(&self.site.record())
     }
 
-    /// Asks every process to end, and waits.
+    /// Stops all processes, and waits until they have exited.
     pub(super) async fn stop(mut self) {
         self.processes.stop().await;
     }

@@ -1,7 +1,7 @@
-//! From an order to the instruction at a device, from a report to the next instruction, and to a follower of events at another replica.
+//! Measures the time from an order to its first instruction, the time from an order to its event on another replica, and the time from a
+//! device's report to the next instruction.
 //!
-//! A kitchen in which nothing else happens: one order at a time, and each ends before the next is placed. Its devices are much faster than
-//! life, which changes nothing between a message and the next.
+//! The kitchen handles one order at a time. Its devices run much faster than real time, which does not affect the measured times.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -12,38 +12,38 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::Spread;
-use super::ear::{Ear, Heard, Said};
 use super::events::Follower;
 use super::http1::Connection;
 use super::intake::ORDER;
-use super::kitchen::Open;
+use super::kitchen::RunningKitchen;
+use super::listener::{BrokerListener, MessageContent, ReceivedMessage};
 use brigade_protocol::{Attempt, Op};
 
-/// A pizza of some minutes is made in less than a second.
+/// Speed relative to real time. A pizza that normally takes minutes is ready in less than a second.
 const SPEED: u64 = 500;
-/// Orders that are not counted: connections are open, caches are warm.
+/// Number of warm-up orders, which are not measured. They open connections and fill caches.
 const WARM_UP: u32 = 5;
-/// How long an order may take.
+/// Maximum duration of an order.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// So long nothing is said by anybody once all of an order is over.
+/// Time without messages after which the order may be complete.
 const QUIET: Duration = Duration::from_millis(300);
 
-/// What was measured.
+/// Results of the measurement.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
-    /// From the request to its answer.
+    /// Time from request to response.
     pub(super) answered_ms: Spread,
-    /// From the request to the first `task.start` for its pizza at a device.
+    /// Time from the request until a device receives the first `task.start` for the pizza.
     pub(super) instructed_ms: Spread,
-    /// From the answer to that; 0 where the instruction was there first.
+    /// Time from the response to that `task.start`, or 0 if the instruction came first.
     pub(super) accepted_to_instructed_ms: Spread,
-    /// From the `state` with which a device reports the end of a task to the next `task.start` for that pizza.
+    /// Time from the `state` that reports the end of a task to the next `task.start` for the same pizza.
     pub(super) report_to_instruction_ms: Spread,
-    /// From the request to the event at a replica that does not lead.
+    /// Time from the request until a follower reports the order in its event stream.
     pub(super) followed_ms: Spread,
 }
 
-/// Values so far, in milliseconds.
+/// Measured durations so far.
 #[derive(Default)]
 struct Samples {
     answered: Vec<Duration>,
@@ -53,13 +53,14 @@ struct Samples {
     followed: Vec<Duration>,
 }
 
-/// Places so many orders.
+/// Measures the given number of orders.
 pub(super) async fn measure(orders: u32, stop: &CancellationToken) -> Result<Figures> {
-    let open = Open::start(SPEED, 1, stop).await?;
+    let open = RunningKitchen::start(SPEED, 1, stop).await?;
     let brokers: Vec<String> = open.brokers.iter().map(super::broker::Broker::url).collect();
     let mut watch = Watch {
-        ear: Ear::at(&brokers, open.site.name()).await?,
-        follower: Follower::of(&open.site.api(open.follower().await?).context("it has an API")?).await?,
+        broker_listener: BrokerListener::at(&brokers, open.site.name()).await?,
+        follower: Follower::of(&open.site.api(open.follower().await?).context("the follower has no API address")?)
+            .await?,
         api: Connection::open(open.leader_address().await?).await?,
         over: BTreeSet::new(),
     };
@@ -80,79 +81,80 @@ pub(super) async fn measure(orders: u32, stop: &CancellationToken) -> Result<Fig
     })
 }
 
-/// Everybody who looks at one order.
+/// The connections that are used to place and observe an order.
 struct Watch {
-    ear: Ear,
+    broker_listener: BrokerListener,
     follower: Follower,
     api: Connection,
-    /// Attempts whose end was reported.
+    /// Attempts whose end has been reported.
     over: BTreeSet<Attempt>,
 }
 
 impl Watch {
-    /// Places an order and watches it to its end.
+    /// Places an order and observes it until it is ready.
     async fn order(&mut self, n: u32, samples: &mut Samples) -> Result<()> {
-        while self.ear.try_next().is_some() {}
+        while self.broker_listener.try_next().is_some() {}
         let (id, asked) = (format!("bench-{n}"), Instant::now());
-        let answer = self.api.ask("PUT", &format!("/v1/orders/{id}"), ORDER).await?;
+        let response = self.api.send("PUT", &format!("/v1/orders/{id}"), ORDER).await?;
         let answered = Instant::now();
-        if !answer.is_success() {
-            bail!("an order was refused: {}", String::from_utf8_lossy(&answer.body));
+        if !response.is_success() {
+            bail!("the order was refused: {}", String::from_utf8_lossy(&response.body));
         }
         let instructed = self.first_instruction(asked).await?;
         samples.answered.push(answered - asked);
         samples.instructed.push(instructed - asked);
         samples.accepted.push(instructed.saturating_duration_since(answered));
-        let told = timeout(PATIENCE, self.follower.told_of(&id)).await.context("no event told of the order")??;
-        samples.followed.push(told - asked);
-        self.watch_the_rest(&id, samples).await
+        let followed_at =
+            timeout(PATIENCE, self.follower.wait_for_order(&id)).await.context("no event reported the order")??;
+        samples.followed.push(followed_at - asked);
+        self.watch_until_ready(&id, samples).await
     }
 
     async fn first_instruction(&mut self, asked: Instant) -> Result<Instant> {
-        while let Some(heard) = self.ear.next(asked + PATIENCE).await {
-            if pizza_of(&heard).is_some() {
-                return Ok(heard.at);
+        while let Some(received) = self.broker_listener.next(asked + PATIENCE).await {
+            if pizza_of(&received).is_some() {
+                return Ok(received.at);
             }
         }
         bail!("no device was instructed within {} s", PATIENCE.as_secs())
     }
 
-    /// Until the order is ready and nobody has said anything for a while. Only one pizza is made, so what is instructed after a report is
-    /// instructed because of it.
-    async fn watch_the_rest(&mut self, id: &str, samples: &mut Samples) -> Result<()> {
+    /// Observes messages until the order is ready and no more messages arrive. Only one pizza is made, so each report causes the
+    /// instruction that follows it.
+    async fn watch_until_ready(&mut self, id: &str, samples: &mut Samples) -> Result<()> {
         let limit = Instant::now() + PATIENCE;
         let mut reported = None;
         while Instant::now() < limit {
-            let Some(heard) = self.ear.next(Instant::now() + QUIET).await else {
-                let answer = self.api.ask("GET", &format!("/v1/orders/{id}?consistency=stale"), "").await?;
-                let order: serde_json::Value = serde_json::from_slice(&answer.body)?;
+            let Some(received) = self.broker_listener.next(Instant::now() + QUIET).await else {
+                let response = self.api.send("GET", &format!("/v1/orders/{id}?consistency=stale"), "").await?;
+                let order: serde_json::Value = serde_json::from_slice(&response.body)?;
                 match order["status"].as_str() {
                     Some("READY") => return Ok(()),
                     _ => continue,
                 }
             };
-            if self.ends_a_task(&heard) {
-                reported = Some(heard.at);
-            } else if pizza_of(&heard).is_some()
+            if self.reports_task_end(&received) {
+                reported = Some(received.at);
+            } else if pizza_of(&received).is_some()
                 && let Some(reported) = reported.take()
             {
-                samples.reported.push(heard.at - reported);
+                samples.reported.push(received.at - reported);
             }
         }
-        bail!("order {id} did not end within {} s", PATIENCE.as_secs())
+        bail!("order {id} was not ready within {} s", PATIENCE.as_secs())
     }
 
-    /// True if this is a state that reports an end which was not reported before.
-    fn ends_a_task(&mut self, heard: &Heard) -> bool {
-        let Said::State(state) = &heard.said else { return false };
+    /// True if this message is the first to report the end of a task.
+    fn reports_task_end(&mut self, received: &ReceivedMessage) -> bool {
+        let MessageContent::State(state) = &received.content else { return false };
         let over: Vec<Attempt> = state.tasks.iter().filter(|t| t.st.is_over()).map(|t| t.attempt.clone()).collect();
         over.into_iter().filter(|attempt| self.over.insert(attempt.clone())).count() > 0
     }
 }
 
-/// The pizza that a device is told to do something with.
-fn pizza_of(heard: &Heard) -> Option<&str> {
-    let Said::Instruction(cmd) = &heard.said else { return None };
+/// Returns the pizza if the message is a `task.start` instruction.
+fn pizza_of(received: &ReceivedMessage) -> Option<&str> {
+    let MessageContent::Instruction(cmd) = &received.content else { return None };
     match &cmd.op {
         Op::TaskStart(start) => Some(start.pizza.as_str()),
         _ => None,

@@ -1,4 +1,5 @@
-//! So many clients that each ask again as soon as they are answered: the same program for orders, for the bare log and for the rivals.
+//! Generates load from a fixed number of clients. Each client waits for the response before it sends its next request. Used for orders,
+//! the bare log and the compared systems.
 
 use std::future::Future;
 use std::time::Duration;
@@ -10,72 +11,72 @@ use tokio::time::Instant;
 
 use super::Distribution;
 
-/// How many clients there are, one measurement after the other.
+/// Numbers of clients, measured one after another.
 pub(super) const CLIENTS: [usize; 4] = [1, 16, 64, 256];
 
-/// Asked for before anything counts: connections are open, caches are warm.
+/// Duration of the warm-up, which opens connections and fills caches. It is not measured.
 const WARM_UP: Duration = Duration::from_secs(1);
 
-/// One client with its own connection.
-pub(super) trait Asks: Send + 'static {
-    /// Asks for one thing to be kept, and waits for the word that it is. False if that was refused.
-    fn ask(&mut self) -> impl Future<Output = Result<bool>> + Send;
+/// A client with its own connection.
+pub(super) trait WriteClient: Send + 'static {
+    /// Sends one write, and waits for its acknowledgement. Returns false if the write was refused.
+    fn send(&mut self) -> impl Future<Output = Result<bool>> + Send;
 }
 
-/// What so many clients reached.
+/// Results for a given number of clients.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub(super) struct Step {
-    /// How many at once.
+    /// Number of concurrent clients.
     pub(super) clients: usize,
-    /// Kept in each second.
+    /// Acknowledged writes per second.
     pub(super) per_s: f64,
-    /// From the request to the answer.
+    /// Time from request to response, in milliseconds.
     pub(super) ms: Distribution,
-    /// Asked for and refused: not in the figures above.
+    /// Number of refused writes, which are not included in the figures above.
     pub(super) refused: usize,
 }
 
-/// Lets the clients ask for so long, after a second that does not count.
-pub(super) async fn run<C: Asks>(clients: Vec<C>, span: Duration) -> Result<Step> {
+/// Runs the clients for `span`, after a 1 s warm-up.
+pub(super) async fn run<C: WriteClient>(clients: Vec<C>, span: Duration) -> Result<Step> {
     run_after(WARM_UP, clients, span).await
 }
 
-async fn run_after<C: Asks>(warm_up: Duration, clients: Vec<C>, span: Duration) -> Result<Step> {
+async fn run_after<C: WriteClient>(warm_up: Duration, clients: Vec<C>, span: Duration) -> Result<Step> {
     let (count, from) = (clients.len(), Instant::now() + warm_up);
     let until = from + span;
     let mut tasks = JoinSet::new();
     for client in clients {
-        tasks.spawn(ask_until(client, from, until));
+        tasks.spawn(send_until(client, from, until));
     }
-    let (mut kept_ms, mut refused) = (Vec::new(), 0);
+    let (mut latencies_ms, mut refused) = (Vec::new(), 0);
     while let Some(client) = tasks.join_next().await {
         let (ms, no) = client??;
-        kept_ms.extend(ms);
+        latencies_ms.extend(ms);
         refused += no;
     }
-    if kept_ms.is_empty() {
-        bail!("nothing was kept within {} s, and {refused} were refused", span.as_secs_f64());
+    if latencies_ms.is_empty() {
+        bail!("no write succeeded within {} s, and {refused} were refused", span.as_secs_f64());
     }
-    let per_s = kept_ms.len() as f64 / span.as_secs_f64();
-    Ok(Step { clients: count, per_s, ms: Distribution::of(kept_ms), refused })
+    let per_s = latencies_ms.len() as f64 / span.as_secs_f64();
+    Ok(Step { clients: count, per_s, ms: Distribution::of(latencies_ms), refused })
 }
 
-/// How long each answer took, in milliseconds, and how many were refused.
-async fn ask_until<C: Asks>(mut client: C, from: Instant, until: Instant) -> Result<(Vec<f64>, usize)> {
-    let (mut kept_ms, mut refused) = (Vec::new(), 0);
+/// Returns the latency of each acknowledged write, in milliseconds, and the number of refused writes.
+async fn send_until<C: WriteClient>(mut client: C, from: Instant, until: Instant) -> Result<(Vec<f64>, usize)> {
+    let (mut latencies_ms, mut refused) = (Vec::new(), 0);
     loop {
         let asked = Instant::now();
         if asked >= until {
-            return Ok((kept_ms, refused));
+            return Ok((latencies_ms, refused));
         }
-        let is_kept = client.ask().await?;
+        let is_acknowledged = client.send().await?;
         let answered = Instant::now();
-        // What is answered outside of the span is no part of its rate.
+        // Ignore requests that were sent before the measured period, and those whose response arrived after it.
         if asked < from || answered > until {
             continue;
         }
-        match is_kept {
-            true => kept_ms.push((answered - asked).as_secs_f64() * 1_000.0),
+        match is_acknowledged {
+            true => latencies_ms.push((answered - asked).as_secs_f64() * 1_000.0),
             false => refused += 1,
         }
     }
@@ -85,22 +86,22 @@ async fn ask_until<C: Asks>(mut client: C, from: Instant, until: Instant) -> Res
 mod tests {
     use super::*;
 
-    /// Refuses every fourth time.
-    struct Fourth(usize);
+    /// Refuses every fourth write.
+    struct RefusesEveryFourth(usize);
 
-    impl Asks for Fourth {
-        async fn ask(&mut self) -> Result<bool> {
+    impl WriteClient for RefusesEveryFourth {
+        async fn send(&mut self) -> Result<bool> {
             tokio::task::yield_now().await;
             self.0 += 1;
             Ok(!self.0.is_multiple_of(4))
         }
     }
 
-    /// Refuses always.
-    struct Never;
+    /// Refuses every write.
+    struct RefusesAll;
 
-    impl Asks for Never {
-        async fn ask(&mut self) -> Result<bool> {
+    impl WriteClient for RefusesAll {
+        async fn send(&mut self) -> Result<bool> {
             tokio::task::yield_now().await;
             Ok(false)
         }
@@ -109,8 +110,8 @@ mod tests {
     const SPAN: Duration = Duration::from_millis(20);
 
     #[tokio::test]
-    async fn what_is_refused_is_not_counted_as_kept() {
-        let step = run_after(Duration::ZERO, vec![Fourth(0), Fourth(0)], SPAN).await.unwrap();
+    async fn refused_writes_are_counted_separately() {
+        let step = run_after(Duration::ZERO, vec![RefusesEveryFourth(0), RefusesEveryFourth(0)], SPAN).await.unwrap();
         assert_eq!(step.clients, 2);
         let kept = (step.per_s * SPAN.as_secs_f64()).round() as usize;
         assert_eq!(kept, step.ms.count);
@@ -118,8 +119,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_server_that_keeps_nothing_has_no_figures() {
-        let error = run_after(Duration::ZERO, vec![Never], SPAN).await.unwrap_err();
-        assert!(error.to_string().starts_with("nothing was kept"), "{error}");
+    async fn run_fails_if_all_writes_are_refused() {
+        let error = run_after(Duration::ZERO, vec![RefusesAll], SPAN).await.unwrap_err();
+        assert!(error.to_string().starts_with("no write succeeded"), "{error}");
     }
 }

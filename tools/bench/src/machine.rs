@@ -1,24 +1,23 @@
-//! Where and with what a run measured: figures without that can't be compared.
+//! Describes the machine and the build. Figures from different machines or builds can't be compared.
 
 use serde::Serialize;
 
-/// The machine and the program.
+/// Machine and build of a run.
 #[derive(Debug, Serialize)]
 pub(super) struct Machine {
-    /// The program's version.
     version: &'static str,
-    /// `release`, or `dev`: without optimisation, and no measure of anything.
+    /// `release` or `dev`. A dev build is not optimised, and its figures are meaningless.
     build: &'static str,
-    /// Cores that this process may use.
+    /// Number of CPU cores available to this process.
     cores: usize,
-    /// The system and its release.
+    /// Operating system and its release.
     system: String,
-    /// How many processes wanted a core before the run, on average over a minute: with more than a few tenths somebody else measured too.
+    /// Load average over one minute before the run. If it exceeds a few tenths, other programs have distorted the figures.
     load_before: f64,
 }
 
 impl Machine {
-    /// This one, now.
+    /// Describes this machine.
     pub(super) fn here() -> Self {
         let build = if cfg!(debug_assertions) { "dev" } else { "release" };
         let read = |path: &str| std::fs::read_to_string(path).unwrap_or_default();
@@ -31,18 +30,22 @@ impl Machine {
         }
     }
 
-    /// One line, and a warning where the figures mean little.
+    /// Prints the description, and a warning for dev builds.
     pub(super) fn print(&self) {
         let Self { version, build, cores, system, load_before } = self;
-        println!("brigade {version} ({build} build), {system}, {cores} cores, load before {load_before}. Spans in ms.");
-        println!("Clients, three processes of each system and brokers share this machine: quote the ratios.");
+        println!(
+            "brigade {version} ({build} build), {system}, {cores} cores, load {load_before} before the run. Times in ms."
+        );
+        println!(
+            "Clients, brokers and three processes of each system share this machine: compare the ratios, not the times."
+        );
         if *build == "dev" {
-            println!("This is a dev build: nothing below is a figure of Brigade. Use cargo run --release.");
+            println!("This is a dev build, so the figures are meaningless. Use cargo run --release.");
         }
     }
 }
 
-/// The average over a minute: the first number of /proc/loadavg.
+/// Returns the one-minute load average, the first number of /proc/loadavg.
 fn load_in(text: &str) -> Option<f64> {
     text.split_whitespace().next()?.parse().ok()
 }
@@ -52,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_load_is_the_first_number() {
+    fn load_average_is_first_number() {
         assert_eq!(load_in("0.52 1.30 2.00 2/345 6789\n"), Some(0.52));
         assert_eq!(load_in(""), None);
     }

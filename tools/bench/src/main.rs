@@ -1,14 +1,14 @@
-//! The command `brigade-bench`: what this machine and Brigade can do, each figure beside the raw limit that bounds it, and beside what an
-//! operator would otherwise build on.
+//! The command `brigade-bench`. It measures Brigade on this machine, and compares each figure with the hardware limit that bounds it and
+//! with alternatives such as etcd.
 //!
-//! It starts the program `brigade` that lies beside it as controllers, backends, brokers and devices, on loopback and one disk.
-//! docs/PERFORMANCE.md says how each figure is measured. Machines differ and are noisy: quote the ratios. Nothing here passes or fails.
+//! It starts controllers, backends, brokers and devices from the `brigade` program in its own directory. They communicate over loopback
+//! and share one disk. docs/develop/performance.md describes how each figure is measured. Machines differ and are noisy, so quote ratios
+//! instead of absolute figures. A bad figure does not make the command fail.
 
 mod backend;
 mod bare;
 mod broker;
 mod distribution;
-mod ear;
 mod events;
 mod failover;
 mod goals;
@@ -17,6 +17,7 @@ mod idle;
 mod intake;
 mod kitchen;
 mod latency;
+mod listener;
 mod load;
 mod machine;
 mod memory;
@@ -43,7 +44,7 @@ use brigade_net::shutdown;
 use brigade_web::rfc3339;
 use distribution::{Distribution, Spread};
 
-/// Measure Brigade on this machine, each figure beside the limit of disk or network
+/// Measure Brigade, and compare the figures with the limits of this machine
 #[derive(Parser)]
 #[command(version, max_term_width = 100, args_conflicts_with_subcommands = true)]
 struct Cli {
@@ -55,39 +56,39 @@ struct Cli {
 
 #[derive(clap::Subcommand)]
 enum Part {
-    /// One replica of the bare log that Brigade is compared with
+    /// Run one replica of the bare log that Brigade is compared with
     #[command(hide = true)]
     BareReplica(bare::node::Args),
 }
 
-/// What to measure and how.
+/// Figures to measure, and options for the measurements.
 #[derive(clap::Args, Clone, Debug)]
 struct Args {
-    /// What to measure; without it, all but `memory` and `backend`. The raw limits are measured each time
+    /// Groups of figures to measure; `raw` is always included [default: all except `memory` and `backend`]
     #[arg(value_enum)]
     what: Vec<What>,
-    /// Trials of each failover; a fifth of them, at least five, at a rival
+    /// Number of trials for each kind of failover; etcd gets a fifth of them, but at least five
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     trials: u32,
-    /// How long each number of clients asks, after a second that does not count
+    /// Duration of each load measurement, after a 1 s warm-up
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=600))]
     span: u64,
-    /// How long idle replicas are watched
+    /// Duration of the measurement of idle replicas
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     idle: u64,
-    /// How many ended orders the replicas keep while their memory is measured
+    /// Number of archived orders for the `memory` measurement
     #[arg(long, default_value_t = 100_000)]
     archived: u32,
-    /// With `backend`: a PostgreSQL database of its own, instead of a SQLite file
+    /// PostgreSQL database for `backend`; no other program may use it [default: a SQLite file]
     #[arg(long, value_name = "URL")]
     database: Option<String>,
-    /// Keep the files of the kitchen whose leaders and brokers are lost, with the logs of its replicas, in this folder, which is new
+    /// Keep the files and logs of `failover` in this directory, which must not exist yet
     #[arg(long, value_name = "DIR")]
     keep: Option<PathBuf>,
-    /// Print one JSON object
+    /// Print JSON instead of tables
     #[arg(long)]
     json: bool,
-    /// Write the plots into this folder
+    /// Write plots (SVG) to this directory
     #[arg(long, value_name = "DIR")]
     svg: Option<PathBuf>,
 }
@@ -95,21 +96,21 @@ struct Args {
 /// A group of figures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum What {
-    /// fdatasync, loopback, a message through the broker
+    /// Limits of this machine: fdatasync, loopback, and a message through the broker
     Raw,
-    /// The bare replicated log behind one HTTP route: 1, 16, 64 and 256 clients
+    /// Writes to the replicated log without a kitchen, with 1, 16, 64 and 256 clients
     Bare,
-    /// Orders, acknowledged: 1, 16, 64 and 256 clients
+    /// Rate and latency of orders, with 1, 16, 64 and 256 clients
     Intake,
-    /// Order to instruction, report to next instruction, order to a follower of events
+    /// Time from an order to its first instruction and event, and from a report to the next instruction
     Latency,
-    /// Leader killed, frozen and handing over, broker killed, and both, until the next instruction reaches a device
+    /// Time until the next instruction after losing a leader or broker, or handing over leadership
     Failover,
-    /// Memory and processor time of idle replicas, and how long one takes to start again
+    /// Memory and CPU usage of idle replicas, and the duration of a restart
     Idle,
-    /// etcd, NATS JetStream and RabbitMQ, where they are installed
+    /// etcd, NATS JetStream and RabbitMQ, if installed
     Rivals,
-    /// Memory of a replica with many ended orders
+    /// Memory of a replica with many archived orders
     Memory,
     /// The main backend with 10, 100 and 1,000 kitchens
     Backend,
@@ -138,12 +139,12 @@ struct Figures {
     memory: Option<memory::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     backend: Option<backend::Figures>,
-    /// Groups that were not measured after all, and why.
+    /// Groups that could not be measured, with the reason.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     failed: BTreeMap<&'static str, String>,
-    /// The table, drawn up from the figures above.
+    /// The table, computed from the figures above.
     rows: Vec<rows::Row>,
-    /// What is wanted of them.
+    /// The goals for these figures.
     goals: Vec<goals::Goal>,
 }
 
@@ -163,7 +164,7 @@ async fn main() -> ExitCode {
     }
 }
 
-/// The program that is measured.
+/// Returns the path of the program to measure.
 fn program() -> Result<PathBuf> {
     let program = std::env::current_exe()?.with_file_name("brigade");
     if !program.exists() {
@@ -172,11 +173,11 @@ fn program() -> Result<PathBuf> {
     Ok(program)
 }
 
-/// Measures, and prints a table or JSON. What was started ends with it, also when it is told to stop in the middle.
+/// Takes the measurements, and prints a table or JSON. On a signal, stops all processes that it has started.
 async fn run(args: Args) -> Result<()> {
-    // Before minutes of measuring.
+    // Check this first, because measuring takes minutes.
     if args.keep.as_deref().is_some_and(Path::exists) {
-        bail!("the folder to keep the kitchen's files in is there already: name one that is not");
+        bail!("the directory for --keep already exists: choose a new one");
     }
     brigade::cli::local::processes::use_program(program()?);
     let stop = shutdown::on_signals()?;
@@ -195,7 +196,7 @@ async fn run(args: Args) -> Result<()> {
     }
     match figures.failed.first_key_value() {
         None => Ok(()),
-        Some((group, why)) => bail!("not all was measured: {group}: {why}"),
+        Some((group, why)) => bail!("some figures could not be measured: {group}: {why}"),
     }
 }
 
@@ -206,13 +207,13 @@ impl Args {
     }
 }
 
-/// The raw limits before and after everything else, as a disk's speed drifts.
+/// Measures the selected groups. The raw limits are measured before and after them, because the speed of a disk varies over time.
 async fn measure(args: &Args, stop: &CancellationToken) -> Result<Figures> {
     let machine = Some(machine::Machine::here());
-    say("raw limits");
+    print_progress("raw limits");
     let before = raw::measure().await?;
     let figures = groups(args, stop).await;
-    say("raw limits again");
+    print_progress("raw limits again");
     let raw = Some(before.or_faster(raw::measure().await?));
     Ok(Figures { machine, raw, ..figures })
 }
@@ -236,7 +237,7 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
     Figures { failed: groups.failed, ..figures }
 }
 
-/// What is wanted, and what went wrong: the figures of an hour are not lost with one of its groups.
+/// Runs the selected groups. If a group fails, its error is recorded, and the figures of the other groups are kept.
 struct Groups<'a> {
     args: &'a Args,
     failed: BTreeMap<&'static str, String>,
@@ -252,7 +253,7 @@ impl Groups<'_> {
         if !self.args.wants(what) {
             return None;
         }
-        say(name);
+        print_progress(name);
         match group.await {
             Ok(figures) => Some(figures),
             Err(error) => {
@@ -263,13 +264,13 @@ impl Groups<'_> {
     }
 }
 
-/// Progress is for people: it goes to standard error.
-fn say(what: &str) {
+/// Prints progress to standard error.
+fn print_progress(what: &str) {
     eprintln!("Measuring {what} …");
 }
 
-/// Something to look for in the logs, with the time.
-fn say_when(what: &str) {
+/// Prints a note with a timestamp, so that the event can be found in the logs.
+fn print_timestamped(what: &str) {
     eprintln!("{} {what}", rfc3339(wall_ms()));
 }
 

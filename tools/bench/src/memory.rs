@@ -1,4 +1,4 @@
-//! How much memory a replica takes with many ended orders, which lie in the archive on disk.
+//! Measures the memory of replicas with many archived orders, which are stored on disk.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
@@ -8,29 +8,29 @@ use serde::Serialize;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use super::kitchen::Open;
+use super::kitchen::RunningKitchen;
 use super::process::resident_mib;
 use brigade::cli::local::{Placed, Plan};
 use brigade_broker::{Broker, Options as BrokerOptions};
 
-/// Clients at once.
+/// Number of concurrent clients.
 const CLIENTS: u32 = 64;
 
-/// What was measured.
+/// Results of the measurement.
 #[derive(Debug, Serialize)]
 pub struct Figures {
-    /// Ended orders.
+    /// Number of archived orders.
     archived: u32,
-    /// Resident memory of each replica, in MiB, without a broker.
+    /// Resident memory of each replica, in MiB.
     resident_mib: Vec<f64>,
 }
 
-/// Places and cancels orders until so many are archived.
+/// Places and cancels orders until `archived` of them are archived, then measures the memory.
 pub async fn measure(archived: u32, stop: &CancellationToken) -> Result<Figures> {
-    // In production a broker is a process of its own; here it runs in this one.
+    // Run the broker in this process, so that the replicas' figures don't include its memory.
     let broker = tokio::task::spawn_blocking(|| Broker::start(BrokerOptions::loopback())).await??;
     let plan = Plan { speed: 1, brokers: vec![broker.url()], ..Plan::default() };
-    let mut open = Open::start_on(plan, stop).await?;
+    let mut open = RunningKitchen::start_on(plan, stop).await?;
     let leader = Arc::new(open.client.leader_api(&open.site).await?);
     let next = Arc::new(AtomicU32::new(0));
     let mut clients = JoinSet::new();

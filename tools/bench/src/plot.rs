@@ -1,4 +1,4 @@
-//! Plots of a run, as SVG.
+//! Plots the results of a run as SVG.
 
 mod curve;
 
@@ -11,12 +11,12 @@ use super::Spread;
 use super::load::Step;
 use curve::{Chart, Scale, Series};
 
-/// Writes every plot that there are figures for into a folder.
+/// Writes the plots to a directory. Plots without figures are omitted.
 pub(super) fn write(figures: &Figures, dir: &Path) -> Result<()> {
-    std::fs::create_dir_all(dir).with_context(|| format!("folder {}", dir.display()))?;
+    std::fs::create_dir_all(dir).with_context(|| format!("directory {}", dir.display()))?;
     let plots = [
         ("intake.svg", rates(figures)),
-        ("intake-latency.svg", waits(figures)),
+        ("intake-latency.svg", latencies(figures)),
         ("latency.svg", latency(figures)),
         ("failover.svg", failover(figures)),
     ];
@@ -27,7 +27,7 @@ pub(super) fn write(figures: &Figures, dir: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Steps of each system that was measured.
+/// Returns the load results of each measured system.
 fn systems(figures: &Figures) -> Vec<(&'static str, Vec<&Step>)> {
     let orders = figures.intake.iter().flat_map(|intake| intake.steps.iter().map(|taken| &taken.step));
     let bare = figures.bare.iter().flat_map(|bare| &bare.steps);
@@ -47,11 +47,11 @@ fn rates(figures: &Figures) -> Chart {
     by_clients(figures, "Writes stored by a majority", "per second", |step| step.per_s)
 }
 
-fn waits(figures: &Figures) -> Chart {
+fn latencies(figures: &Figures) -> Chart {
     by_clients(figures, "Latency of a write", "ms, median", |step| step.ms.p50)
 }
 
-/// Shares of trials that were over after so long.
+/// Creates a chart that shows, for each duration, the percentage of trials that took no longer.
 fn shares(title: &'static str, spreads: Vec<(&'static str, &Spread)>) -> Chart {
     let measured = spreads.into_iter().filter(|(_, spread)| !spread.values.is_empty());
     let series = measured.map(|(name, spread)| Series { name, points: curve::shares(&spread.values) });
@@ -61,13 +61,13 @@ fn shares(title: &'static str, spreads: Vec<(&'static str, &Spread)>) -> Chart {
 fn latency(figures: &Figures) -> Chart {
     let spreads = figures.latency.iter().flat_map(|latency| {
         [
-            ("asked → answered", &latency.answered_ms),
-            ("asked → instruction", &latency.instructed_ms),
+            ("request → response", &latency.answered_ms),
+            ("request → instruction", &latency.instructed_ms),
             ("report → instruction", &latency.report_to_instruction_ms),
-            ("asked → event at a follower", &latency.followed_ms),
+            ("request → follower's event", &latency.followed_ms),
         ]
     });
-    shares("One order at a time: over after so long", spreads.collect())
+    shares("One order at a time: time until each event", spreads.collect())
 }
 
 fn failover(figures: &Figures) -> Chart {
@@ -75,5 +75,5 @@ fn failover(figures: &Figures) -> Chart {
     let own = own.map(|(fault, spread)| (fault.name(), spread));
     let etcd =
         figures.rivals.iter().filter_map(|rivals| Some(("etcd: leader killed", rivals.etcd.killed_ms.as_ref()?)));
-    shares("Until the next instruction at a device (etcd: the next write)", own.chain(etcd).collect())
+    shares("Time until a device receives the next instruction (etcd: until the next write)", own.chain(etcd).collect())
 }

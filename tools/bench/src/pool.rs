@@ -1,4 +1,4 @@
-//! The kitchens and clients of the backend's benchmark, as tasks of this process.
+//! Simulated kitchens and clients for the backend benchmark. They run as tasks in this process.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -16,14 +16,14 @@ use brigade_protocol::exchange::{
     EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, News, Outcome, Progress, QuoteMs, Report,
 };
 
-/// What all tasks share.
+/// State shared by all tasks.
 pub(super) struct Bench {
     url: String,
     http: reqwest::Client,
     exchanges: AtomicU64,
     bytes: AtomicU64,
     pub(super) over: AtomicBool,
-    /// When an order was asked for, and when a kitchen had it.
+    /// Time at which each undelivered order was placed.
     asked: Mutex<HashMap<String, Instant>>,
     delivered_ms: Mutex<Vec<f64>>,
 }
@@ -34,7 +34,7 @@ impl Bench {
         let (asked, delivered_ms) = (Mutex::default(), Mutex::default());
         Self {
             url,
-            http: Dialer::plain().http().build().expect("a client"),
+            http: Dialer::plain().http().build().expect("a client without TLS settings can be created"),
             exchanges,
             bytes,
             over,
@@ -50,10 +50,10 @@ impl Bench {
     pub(super) async fn register(&self, id: &Id) -> Result<String> {
         let request = self.http.put(format!("{}/v1/kitchens/{id}", self.url)).bearer_auth(TOKEN).json(&json!({}));
         let body: serde_json::Value = request.send().await?.error_for_status()?.json().await?;
-        Ok(body["token"].as_str().context("a new kitchen has a token")?.to_owned())
+        Ok(body["token"].as_str().context("the backend returned no token for the kitchen")?.to_owned())
     }
 
-    /// What was delivered since the last time, in milliseconds.
+    /// Returns the delivery times since the last call, in milliseconds.
     pub(super) fn delivered(&self) -> Vec<f64> {
         std::mem::take(&mut *self.delivered_ms.lock().expect("no task panics"))
     }
@@ -66,8 +66,8 @@ impl Bench {
     }
 }
 
-/// A kitchen that has every order ready at once.
-pub(super) async fn kitchen(bench: Arc<Bench>, id: Id, token: String) -> Result<()> {
+/// Simulates a kitchen that completes every order immediately.
+pub(super) async fn simulate_kitchen(bench: Arc<Bench>, id: Id, token: String) -> Result<()> {
     let began = Instant::now();
     let url = format!("{}/v1/kitchens/{id}/exchange?wait_ms=30000", bench.url);
     let mut request = first_request()?;
@@ -76,14 +76,14 @@ pub(super) async fn kitchen(bench: Arc<Bench>, id: Id, token: String) -> Result<
         let body = serde_json::to_vec(&request)?;
         let sent = body.len();
         let call = bench.http.post(&url).bearer_auth(&token).header("content-type", "application/json").body(body);
-        let answer = call.send().await?.error_for_status()?.bytes().await?;
+        let response = call.send().await?.error_for_status()?.bytes().await?;
         bench.exchanges.fetch_add(1, Relaxed);
-        bench.bytes.fetch_add((sent + answer.len()) as u64, Relaxed);
-        let answer: ExchangeAnswer = serde_json::from_slice(&answer)?;
+        bench.bytes.fetch_add((sent + response.len()) as u64, Relaxed);
+        let response: ExchangeAnswer = serde_json::from_slice(&response)?;
         request.report = None;
-        request.outcomes.retain(|outcome| outcome.number > answer.acknowledged);
-        request.first = answer.acknowledged + 1;
-        for new in answer.assignments {
+        request.outcomes.retain(|outcome| outcome.number > response.acknowledged);
+        request.first = response.acknowledged + 1;
+        for new in response.assignments {
             bench.arrived(new.order.as_str());
             let number = request.first + request.outcomes.len() as u64;
             let (order, assignment) = (new.order, new.assignment);
@@ -119,7 +119,7 @@ pub(super) fn first_request() -> Result<ExchangeRequest> {
     })
 }
 
-/// So many clients place orders one after the other for so long; how long each took, in milliseconds.
+/// Runs `clients_max` clients for `span`, each of which places one order after another. Returns the latency of each order, in milliseconds.
 pub(super) async fn load(bench: &Arc<Bench>, run: &str, clients_max: usize, span: Duration) -> Result<Vec<f64>> {
     let until = Instant::now() + span;
     let mut clients = JoinSet::new();

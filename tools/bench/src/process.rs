@@ -1,4 +1,4 @@
-//! What the system says of a process (proc(5)), and programs of others that a measurement runs beside ours.
+//! Measures the resource usage of processes through /proc (see proc(5)), and runs third-party programs for the measurements.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -8,17 +8,17 @@ use std::time::Instant;
 use anyhow::{Context, Result};
 use tokio::process::{Child, Command};
 
-/// Where Debian puts servers, which is not in everybody's PATH.
-const MORE_PLACES: [&str; 3] = ["/usr/sbin", "/usr/local/sbin", "/usr/lib/rabbitmq/bin"];
+/// Directories where Debian installs servers, which may be missing from PATH.
+const SERVER_DIRECTORIES: [&str; 3] = ["/usr/sbin", "/usr/local/sbin", "/usr/lib/rabbitmq/bin"];
 
-/// Where a program is installed, if it is.
+/// Returns the path of a program, if it is installed.
 pub(super) fn installed(program: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let places = MORE_PLACES.iter().map(PathBuf::from).chain(std::env::split_paths(&path));
+    let places = SERVER_DIRECTORIES.iter().map(PathBuf::from).chain(std::env::split_paths(&path));
     places.map(|place| place.join(program)).find(|found| found.is_file())
 }
 
-/// Starts a program; what it says is appended to a log. Dropping it kills it.
+/// Starts a program, and appends its output to a log. The process is killed when the returned value is dropped.
 pub(super) fn start<A: AsRef<OsStr>>(
     program: &Path,
     args: impl IntoIterator<Item = A>,
@@ -32,7 +32,7 @@ pub(super) fn start<A: AsRef<OsStr>>(
     command.spawn().with_context(|| format!("start {}", program.display()))
 }
 
-/// Kills processes, and waits until the system has forgotten them. What an error or Ctrl-C leaves is killed where it is dropped.
+/// Kills processes, and waits until they have exited. If a measurement ends early, they are killed when their handles are dropped.
 pub(super) async fn end(children: Vec<Child>) -> Result<()> {
     for mut child in children {
         child.kill().await?;
@@ -40,7 +40,7 @@ pub(super) async fn end(children: Vec<Child>) -> Result<()> {
     Ok(())
 }
 
-/// Resident memory of a process, in MiB.
+/// Returns the resident memory of a process, in MiB.
 pub(super) fn resident_mib(pid: u32) -> Result<f64> {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
     let line = status.lines().find_map(|l| l.strip_prefix("VmRSS:")).context("no VmRSS")?;
@@ -48,7 +48,7 @@ pub(super) fn resident_mib(pid: u32) -> Result<f64> {
     Ok(kib / 1_024.0)
 }
 
-/// Processor time of a process so far, in milliseconds: user and system, in ticks of 10 ms.
+/// Returns the CPU time that a process has used so far, in milliseconds. It includes user and system time, and assumes ticks of 10 ms.
 pub(super) fn cpu_ms(pid: u32) -> Result<f64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat"))?;
     let fields: Vec<&str> = stat.rsplit(')').next().unwrap_or_default().split_whitespace().collect();
@@ -56,34 +56,34 @@ pub(super) fn cpu_ms(pid: u32) -> Result<f64> {
     Ok((tick(11) + tick(12)) * 10.0)
 }
 
-/// Processes whose use of the machine is watched for a while.
-pub(super) struct Watched {
+/// Processes whose resource usage is being measured.
+pub(super) struct UsageMeasurement {
     pids: Vec<u32>,
     cpu_ms: Vec<f64>,
     began: Instant,
 }
 
-/// What they used.
-pub(super) struct Used {
-    /// Processor time of each, in percent of one core.
+/// Measured resource usage.
+pub(super) struct ResourceUsage {
+    /// CPU usage of each process, as a percentage of one core.
     pub(super) cpu_pct: Vec<f64>,
-    /// Memory of each at the end, in MiB.
+    /// Memory of each process at the end, in MiB.
     pub(super) resident_mib: Vec<f64>,
 }
 
-impl Watched {
-    /// Watches these from now on.
+impl UsageMeasurement {
+    /// Starts measuring the given processes.
     pub(super) fn begin(pids: Vec<u32>) -> Result<Self> {
         let cpu_ms = pids.iter().map(|pid| cpu_ms(*pid)).collect::<Result<_>>()?;
         Ok(Self { pids, cpu_ms, began: Instant::now() })
     }
 
-    /// What they used since then.
-    pub(super) fn end(self) -> Result<Used> {
+    /// Returns the usage since the start.
+    pub(super) fn end(self) -> Result<ResourceUsage> {
         let elapsed_ms = self.began.elapsed().as_secs_f64() * 1_000.0;
         let used = |(pid, before): (&u32, &f64)| Ok((cpu_ms(*pid)? - before) * 100.0 / elapsed_ms);
         let cpu_pct = self.pids.iter().zip(&self.cpu_ms).map(used).collect::<Result<_>>()?;
         let resident_mib = self.pids.iter().map(|pid| resident_mib(*pid)).collect::<Result<_>>()?;
-        Ok(Used { cpu_pct, resident_mib })
+        Ok(ResourceUsage { cpu_pct, resident_mib })
     }
 }

@@ -1,4 +1,4 @@
-//! The raw limits: what this disk, loopback, the broker in use and a new process take by themselves. Every other figure stands beside one.
+//! Measures the raw limits of this machine: disk, loopback, broker and process start. Other figures are compared with them.
 
 use std::io::Write;
 use std::path::Path;
@@ -20,34 +20,35 @@ use super::broker::Broker;
 use super::http1::Connection;
 use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 
-/// How often each is measured.
+/// Number of measurements for each limit.
 const TIMES: usize = 1_000;
-/// How often a process is started.
+/// Number of process starts.
 const STARTS: usize = 20;
-/// What is written and sent: an order's log entry has about as many bytes.
+/// Payload of writes and messages. It is about as large as the log entry for an order.
 const BYTES: [u8; 256] = [b'7'; 256];
-/// How long one message may take before the measurement is called off.
+/// Maximum time for one message. The measurement fails if it takes longer.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// What was measured.
+/// Results of the measurement.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
-    /// An append of 256 bytes with fdatasync, in the folder for temporary files: where replicas and rivals keep theirs.
+    /// Time to append and sync 256 bytes (fdatasync) in the directory for temporary files, which replicas and the compared systems also
+    /// use.
     pub(super) fdatasync_ms: Distribution,
-    /// 256 bytes there and back over one TCP connection of loopback.
+    /// Time for a round trip of 256 bytes over one TCP connection on loopback.
     pub(super) tcp_ms: Distribution,
-    /// A request and its empty answer over one HTTP connection, to a server that does nothing.
+    /// Time for a request and an empty response over one HTTP connection to a server that does nothing.
     pub(super) http_ms: Distribution,
-    /// Which broker stands between.
+    /// Name of the broker program.
     pub(super) broker: &'static str,
-    /// A message from one client to another one, with QoS 1 on both sides, as instructions go.
+    /// Time to deliver a message from one client to another, with QoS 1 on both sides, as for instructions.
     pub(super) mqtt_ms: Distribution,
-    /// This program, from its start to its end, when it has nothing to do.
+    /// Time to run `brigade --version`.
     pub(super) process_ms: Distribution,
 }
 
 impl Figures {
-    /// The faster of two measurements, each for itself: what else the machine did meanwhile is no limit.
+    /// Returns the faster of two measurements for each limit, because other work on the machine has disturbed the slower one.
     pub(super) fn or_faster(self, other: Self) -> Self {
         let faster = |a: Distribution, b: Distribution| if b.p50 < a.p50 { b } else { a };
         Self {
@@ -61,14 +62,14 @@ impl Figures {
     }
 }
 
-/// Measures all of them.
+/// Measures all limits.
 pub(super) async fn measure() -> Result<Figures> {
     let dir = tempfile::tempdir()?;
     Ok(Figures {
         fdatasync_ms: fdatasync_ms(dir.path())?,
         tcp_ms: tcp_ms().await?,
         http_ms: http_ms().await?,
-        broker: Broker::make(),
+        broker: Broker::program_name(),
         mqtt_ms: mqtt_ms(dir.path()).await?,
         process_ms: process_ms().await?,
     })
@@ -121,10 +122,10 @@ async fn http_ms() -> Result<Distribution> {
     let mut values = Vec::with_capacity(TIMES);
     for _ in 0..TIMES {
         let began = Instant::now();
-        let answer = connection.ask("PUT", "/", "").await?;
+        let response = connection.send("PUT", "/", "").await?;
         values.push(ms(began));
-        if !answer.is_success() {
-            bail!("a server that does nothing answered {}", answer.status);
+        if !response.is_success() {
+            bail!("the test server responded with {}", response.status);
         }
     }
     server.abort();
@@ -135,24 +136,24 @@ async fn mqtt_ms(dir: &Path) -> Result<Distribution> {
     let broker = Broker::start(dir).await?;
     let mut options = Options::new(broker.url(), "bench-hears");
     options.subscriptions = vec![("bench".to_owned(), Qos::AtLeastOnce)];
-    let mut hears = Client::connect(options)?;
-    let mut says = Client::connect(Options::new(broker.url(), "bench-says"))?;
-    until(&mut says, |event| matches!(event, Event::Connected { .. })).await?;
-    until(&mut hears, |event| matches!(event, Event::Subscribed)).await?;
+    let mut receiver = Client::connect(options)?;
+    let mut sender = Client::connect(Options::new(broker.url(), "bench-says"))?;
+    wait_for_event(&mut sender, |event| matches!(event, Event::Connected { .. })).await?;
+    wait_for_event(&mut receiver, |event| matches!(event, Event::Subscribed)).await?;
     let mut values = Vec::with_capacity(TIMES);
     for _ in 0..TIMES {
         let began = Instant::now();
-        says.publisher.publish(Publication::new("bench", BYTES.to_vec(), Qos::AtLeastOnce))?;
-        until(&mut hears, |event| matches!(event, Event::Message(_))).await?;
+        sender.publisher.publish(Publication::new("bench", BYTES.to_vec(), Qos::AtLeastOnce))?;
+        wait_for_event(&mut receiver, |event| matches!(event, Event::Message(_))).await?;
         values.push(ms(began));
     }
     Ok(Distribution::of(values))
 }
 
-/// Waits for such an event.
-async fn until(client: &mut Client, is_it: impl Fn(&Event) -> bool) -> Result<()> {
+/// Waits for an event that satisfies `is_it`.
+async fn wait_for_event(client: &mut Client, is_it: impl Fn(&Event) -> bool) -> Result<()> {
     loop {
-        let next = timeout(PATIENCE, client.events.next()).await.context("the broker is silent")?;
+        let next = timeout(PATIENCE, client.events.next()).await.context("the broker did not respond")?;
         match next.context("the connection to the broker ended")? {
             event if is_it(&event) => return Ok(()),
             Event::Ended(error) => return Err(error.into()),

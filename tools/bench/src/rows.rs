@@ -1,4 +1,4 @@
-//! The table: each figure beside the raw limit that bounds it, or beside what it is compared with, as a ratio within this run.
+//! The table. It shows each figure, the limit or system that it is compared with, and their ratio within this run.
 
 use serde::Serialize;
 
@@ -7,22 +7,22 @@ use super::load::Step;
 use super::rivals::Rival;
 use super::{Distribution, Figures};
 
-/// One line of the table. Spans are in milliseconds.
+/// One row of the table. Times are in milliseconds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub(super) struct Row {
-    /// Under which heading.
+    /// Heading of the row's section.
     pub(super) section: &'static str,
-    /// What was measured.
+    /// Name of the figure.
     pub(super) what: String,
-    /// So many in a second.
+    /// Rate per second.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) per_s: Option<f64>,
-    /// How long one took, or another unit that `what` names.
+    /// Measured times, or values in the unit named in `what`.
     pub(super) value: Distribution,
-    /// The middle value over that of …
+    /// Median divided by the limit named in `of`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) ratio: Option<f64>,
-    /// … this.
+    /// Name of the limit, such as `fdatasync`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) of: Option<&'static str>,
 }
@@ -37,20 +37,20 @@ impl Row {
         Self { per_s: Some(step.per_s), ..Self::new(section, format!("{} {clients}", step.clients), &step.ms) }
     }
 
-    /// The same beside a limit, where that was measured.
-    fn beside(self, of: &'static str, limit: Option<f64>) -> Self {
+    /// Adds the ratio of the median to a limit, if the limit was measured.
+    fn compared_with(self, of: &'static str, limit: Option<f64>) -> Self {
         let Some(ratio) = limit.and_then(|limit| ratio(self.value.p50, limit)) else { return self };
         Self { ratio: Some(ratio), of: Some(of), ..self }
     }
 }
 
-/// A ratio, unless one of both was not measured.
+/// Returns a ratio, or None if one of the values was not measured.
 pub(super) fn ratio(value: f64, of: f64) -> Option<f64> {
     (value > 0.0 && of > 0.0).then(|| value / of)
 }
 
 impl Figures {
-    /// Every line.
+    /// Returns all rows of the table.
     pub(super) fn rows(&self) -> Vec<Row> {
         let groups = [self.raw_rows(), self.intake_rows(), self.latency_rows(), self.failover_rows(), self.idle_rows()];
         groups.into_iter().flatten().chain(self.rival_rows()).collect()
@@ -60,23 +60,23 @@ impl Figures {
         let Some(raw) = &self.raw else { return Vec::new() };
         let row = |what: &str, value| Row::new("raw limits", what, value);
         vec![
-            row("256 bytes and fdatasync", &raw.fdatasync_ms),
+            row("fdatasync of 256 bytes", &raw.fdatasync_ms),
             row("round trip over TCP", &raw.tcp_ms),
             row("request over HTTP", &raw.http_ms),
             row(&format!("message through {}", raw.broker), &raw.mqtt_ms),
-            row("process that does nothing", &raw.process_ms),
+            row("process start and exit", &raw.process_ms),
         ]
     }
 
     fn intake_rows(&self) -> Vec<Row> {
         let disk = self.raw.as_ref().map(|raw| raw.fdatasync_ms.p50);
         let bare = self.bare.iter().flat_map(|bare| &bare.steps);
-        let bare = bare.map(|step| Row::step("bare log", step).beside("fdatasync", disk));
+        let bare = bare.map(|step| Row::step("bare log", step).compared_with("fdatasync", disk));
         let orders = self.intake.iter().flat_map(|intake| &intake.steps).map(|taken| {
-            let beside = self.bare_step(taken.step.clients).map(|step| step.ms.p50);
-            match beside {
-                Some(beside) => Row::step("orders", &taken.step).beside("bare log", Some(beside)),
-                None => Row::step("orders", &taken.step).beside("fdatasync", disk),
+            let limit = self.bare_step(taken.step.clients).map(|step| step.ms.p50);
+            match limit {
+                Some(limit) => Row::step("orders", &taken.step).compared_with("bare log", Some(limit)),
+                None => Row::step("orders", &taken.step).compared_with("fdatasync", disk),
             }
         });
         bare.chain(orders).collect()
@@ -88,12 +88,13 @@ impl Figures {
         let mqtt = self.raw.as_ref().map(|raw| raw.mqtt_ms.p50);
         let row = |what: &str, value| Row::new("one order at a time", what, value);
         vec![
-            row("asked → answered", &latency.answered_ms.distribution).beside("commit", commit),
-            row("asked → instruction", &latency.instructed_ms.distribution).beside("commit + message", both),
-            row("answered → instruction", &latency.accepted_to_instructed_ms.distribution).beside("message", mqtt),
+            row("request → response", &latency.answered_ms.distribution).compared_with("commit", commit),
+            row("request → instruction", &latency.instructed_ms.distribution).compared_with("commit + message", both),
+            row("response → instruction", &latency.accepted_to_instructed_ms.distribution)
+                .compared_with("message", mqtt),
             row("report → instruction", &latency.report_to_instruction_ms.distribution)
-                .beside("commit + message", both),
-            row("asked → event at a follower", &latency.followed_ms.distribution).beside("commit", commit),
+                .compared_with("commit + message", both),
+            row("request → follower's event", &latency.followed_ms.distribution).compared_with("commit", commit),
         ]
     }
 
@@ -104,9 +105,9 @@ impl Figures {
             let row = Row::new("until the next instruction", fault.name(), &spread.distribution);
             match fault {
                 Fault::Killed | Fault::Frozen | Fault::Machine => {
-                    row.beside("election timeout", Some(election_max_ms()))
+                    row.compared_with("election timeout", Some(election_max_ms()))
                 }
-                Fault::HandedOver | Fault::Broker => row.beside("commit + message", both),
+                Fault::HandedOver | Fault::Broker => row.compared_with("commit + message", both),
             }
         };
         failover.instructed_ms.iter().map(|(fault, spread)| row(*fault, spread)).collect()
@@ -117,13 +118,13 @@ impl Figures {
         let load = self.intake.as_ref().and_then(|intake| intake.steps.last());
         let row = |what: &str, values: &[f64]| Row::new("replica", what, &Distribution::of(values.to_vec()));
         let process = self.raw.as_ref().map(|raw| raw.process_ms.p50);
-        let restart = Row::new("replica", "started again → ready", &idle.restart_ms.distribution);
+        let restart = Row::new("replica", "restarted → ready", &idle.restart_ms.distribution);
         let mut rows = vec![row("idle, % of a core", &idle.cpu_pct), row("idle, MiB", &idle.resident_mib)];
         if let Some(load) = load {
             rows.push(row("under load, % of a core", &load.cpu_pct));
             rows.push(row("under load, MiB", &load.resident_mib));
         }
-        rows.push(restart.beside("process", process));
+        rows.push(restart.compared_with("process", process));
         rows
     }
 
@@ -131,7 +132,7 @@ impl Figures {
         let Some(rivals) = &self.rivals else { return Vec::new() };
         let disk = self.raw.as_ref().map(|raw| raw.fdatasync_ms.p50);
         let of = |section, rival: &Rival| {
-            let steps = rival.steps.iter().map(|step| Row::step(section, step).beside("fdatasync", disk));
+            let steps = rival.steps.iter().map(|step| Row::step(section, step).compared_with("fdatasync", disk));
             let killed = rival.killed_ms.iter();
             let killed = killed.map(|spread| Row::new(section, "leader killed → next write", &spread.distribution));
             steps.chain(killed).collect::<Vec<_>>()
@@ -143,23 +144,23 @@ impl Figures {
         self.bare.as_ref()?.steps.iter().find(|step| step.clients == clients)
     }
 
-    /// One commit: what the bare log takes for one client.
+    /// Returns the time for one commit, as measured on the bare log with one client.
     pub(super) fn commit_ms(&self) -> Option<f64> {
         Some(self.bare_step(1)?.ms.p50)
     }
 
-    /// One commit and one message through the broker: no instruction can follow an order sooner.
+    /// Returns the time for one commit plus one message through the broker. This is the minimum time from an order to an instruction.
     pub(super) fn commit_and_message_ms(&self) -> Option<f64> {
         Some(self.commit_ms()? + self.raw.as_ref()?.mqtt_ms.p50)
     }
 }
 
-/// The longest silence before an election, as kitchens come.
+/// Returns the default maximum election timeout, in milliseconds.
 pub(super) fn election_max_ms() -> f64 {
     brigade_controller::config::RaftConfig::default().election_max_ms as f64
 }
 
-/// Prints the lines under their headings.
+/// Prints the rows under their section headings.
 pub(super) fn print(rows: &[Row]) {
     let mut section = "";
     for row in rows {
@@ -175,7 +176,7 @@ pub(super) fn print(rows: &[Row]) {
     }
 }
 
-/// A number with three digits that matter.
+/// Formats a number with about three significant digits.
 pub(super) fn short(value: f64) -> String {
     match value {
         0.0 => "0".to_owned(),
@@ -191,17 +192,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_divided_by_what_was_not_measured() {
+    fn ratio_needs_both_values() {
         assert_eq!(ratio(3.0, 2.0), Some(1.5));
         assert_eq!(ratio(3.0, 0.0), None);
         assert_eq!(ratio(0.0, 3.0), None);
         let row = Row::new("s", "w", &Distribution::of(vec![3.0]));
-        assert_eq!(row.clone().beside("x", None), row);
-        assert_eq!(row.beside("x", Some(2.0)).ratio, Some(1.5));
+        assert_eq!(row.clone().compared_with("x", None), row);
+        assert_eq!(row.compared_with("x", Some(2.0)).ratio, Some(1.5));
     }
 
     #[test]
-    fn a_number_shows_three_digits() {
+    fn numbers_are_formatted_with_about_three_digits() {
         assert_eq!([0.0, 0.0123, 1.234, 12.34, 1_234.0].map(short), ["0", "0.012", "1.23", "12.3", "1234"]);
     }
 }

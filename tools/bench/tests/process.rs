@@ -1,5 +1,5 @@
-//! The command as a process: what it prints and writes, and that nothing stays behind when it is told to stop. The bare log alone, as it takes
-//! seconds; what the figures are is nobody's business here.
+//! Tests the output and files of the command. Also tests that no processes remain after it has been stopped. The tests measure only the
+//! bare log, which takes a few seconds, and don't check the values.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -19,11 +19,11 @@ fn bench(args: &[&str]) -> Command {
 }
 
 #[test]
-fn a_bench_prints_figures_beside_their_limits_and_draws_them() {
+fn bench_prints_and_plots_only_measured_figures() {
     let plots = tempfile::tempdir().unwrap();
     let output = bench(&["bare", "--span", "1", "--json", "--svg"]).arg(plots.path()).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let figures: Value = serde_json::from_slice(&output.stdout).expect("it prints one JSON object");
+    let figures: Value = serde_json::from_slice(&output.stdout).expect("the output is one JSON object");
     assert!(figures.pointer("/raw/fdatasync_ms/p50").and_then(Value::as_f64) > Some(0.0), "{figures}");
     let steps = figures.pointer("/bare/steps").and_then(Value::as_array).expect("the bare log was measured");
     let clients: Vec<_> = steps.iter().filter_map(|step| step["clients"].as_u64()).collect();
@@ -31,18 +31,18 @@ fn a_bench_prints_figures_beside_their_limits_and_draws_them() {
     let rows = figures["rows"].as_array().expect("there is a table");
     let is_beside = |row: &&Value| row["section"] == "bare log" && row["of"] == "fdatasync" && row["ratio"].is_number();
     assert_eq!(rows.iter().filter(is_beside).count(), 4, "{figures}");
-    let drawn = std::fs::read_to_string(plots.path().join("intake.svg")).expect("it was drawn");
+    let drawn = std::fs::read_to_string(plots.path().join("intake.svg")).expect("the plot was written");
     assert!(drawn.contains("bare log") && drawn.trim_end().ends_with("</svg>"), "{drawn}");
-    assert!(!plots.path().join("failover.svg").exists(), "what was not measured is not drawn");
+    assert!(!plots.path().join("failover.svg").exists(), "figures that were not measured are not plotted");
 }
 
-/// What a process was started with; nothing for one that has ended and waits for whoever inherited it to notice.
+/// Returns the command line of a process, or an empty string if it has exited.
 fn command_of(pid: u32) -> String {
     let command = std::fs::read(Path::new("/proc").join(pid.to_string()).join("cmdline"));
     String::from_utf8_lossy(&command.unwrap_or_default()).into_owned()
 }
 
-/// The replicas of the bare log whose parent is this process.
+/// Returns the process IDs of the bare log's replicas that were started by the given process.
 fn replicas_of(parent: u32) -> Vec<u32> {
     let is_child = |pid: &u32| {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
@@ -54,10 +54,10 @@ fn replicas_of(parent: u32) -> Vec<u32> {
     pids.filter(is_child).collect()
 }
 
-/// A process that this test's failure ends as well.
-struct Ends(Child);
+/// A process that is killed if the test fails.
+struct KilledOnDrop(Child);
 
-impl Drop for Ends {
+impl Drop for KilledOnDrop {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -65,13 +65,13 @@ impl Drop for Ends {
 }
 
 #[test]
-fn a_bench_that_is_told_to_stop_leaves_no_process() {
+fn stopped_bench_leaves_no_processes() {
     let mut command = bench(&["bare", "--span", "600"]);
-    let mut bench = Ends(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+    let mut bench = KilledOnDrop(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
     let pid = bench.0.id();
     let started = wait_for("the three replicas of the bare log", || Some(replicas_of(pid)).filter(|r| r.len() == 3));
     kill_process(Pid::from_raw(pid as i32).unwrap(), Signal::TERM).unwrap();
-    let status = wait_for("the end of the bench", || bench.0.try_wait().unwrap());
-    assert!(!status.success(), "what was stopped has no figures");
-    wait_for("the end of its replicas", || started.iter().all(|pid| command_of(*pid).is_empty()).then_some(()));
+    let status = wait_for("brigade-bench to exit", || bench.0.try_wait().unwrap());
+    assert!(!status.success(), "a stopped run must not succeed");
+    wait_for("its replicas to exit", || started.iter().all(|pid| command_of(*pid).is_empty()).then_some(()));
 }

@@ -1,7 +1,7 @@
-//! Judges what happened in a kitchen, as clients, devices, brokers, replicas and whoever broke things recorded it.
+//! Checks the history of a test run. Clients, devices, brokers, replicas, the backend and the fault injector record the history.
 //!
-//! One file of JSON lines is read into a `History`; `judge` runs every invariant over it. The judge trusts what was done and seen, never what
-//! the kitchen believes. An old history can be judged again.
+//! `History` reads a file of JSON lines, and `judge` checks every invariant. The checks rely on observed actions, not on the kitchen's own
+//! view of its state. A saved history can be checked again at any time.
 
 mod check;
 mod needs;
@@ -17,4 +17,4 @@ pub use brigade_history::{
 pub use check::{Judgement, Violation, judge};
 pub use needs::Need;
 pub use orders::{Call, calls};
-pub use read::{BadLine, History, Told};
+pub use read::{BadLine, History, NumberedFact};

@@ -9,37 +9,38 @@ use serde::Serialize;
 
 use brigade_check_history::{History, Judgement, Need, judge};
 
-/// The exit code for a run that did not exercise what it had to.
-const PROVED_NOTHING: u8 = 3;
+/// Exit code if a required event did not occur.
+const INCONCLUSIVE: u8 = 3;
 
-/// Judge the history of a run: what clients, devices, replicas and faults recorded
+/// Check the recorded history of a test run for violated invariants
 #[derive(Parser)]
 #[command(version, max_term_width = 100)]
 struct Args {
-    /// The history (JSON lines) of clients, devices, brokers, replicas and faults
+    /// History file (JSON lines)
     file: PathBuf,
-    /// What the run must have exercised: kill, stale-command, snapshot, failover, pause, cut, broker-kill, broker-wipe,
-    /// unknown-outcome, power-cut
-    #[arg(long, value_name = "NEEDS", value_delimiter = ',')]
+    /// Require that these events occurred during the run: kill, stale-command, snapshot, failover, pause, cut, broker-kill, broker-wipe,
+    /// unknown-outcome, power-cut, backend-fails
+    #[arg(long, value_name = "EVENTS", value_delimiter = ',')]
     needs: Vec<Need>,
-    /// Print one JSON object instead of lines
+    /// Print JSON instead of text
     #[arg(long)]
     json: bool,
 }
 
-/// The whole verdict.
+/// Result of all checks.
 #[derive(Serialize)]
 struct Verdict {
     facts: usize,
     judgements: Vec<Judgement>,
-    /// What the run should have exercised and did not.
+    /// Events in `--needs` that did not occur.
     missing: Vec<String>,
 }
 
-/// Judges a history. Exit code 0 when all holds, 1 on a violation, 3 when the run proved nothing.
+/// Checks a history. Exits with 0 if all invariants hold, 1 if there is a violation or an error, and 3 if an event in `--needs` did not
+/// occur.
 fn main() -> ExitCode {
     let args = Args::parse();
-    let (verdict, text) = match reach(&args) {
+    let (verdict, text) = match check(&args) {
         Ok(reached) => reached,
         Err(error) => {
             eprintln!("brigade-check-history: {error:#}");
@@ -47,18 +48,19 @@ fn main() -> ExitCode {
         }
     };
     match args.json {
-        true => println!("{}", serde_json::to_string(&verdict).expect("a verdict has text keys")),
+        true => println!("{}", serde_json::to_string(&verdict).expect("a verdict can be serialized as JSON")),
         false => verdict.print(&text),
     }
     match (verdict.judgements.iter().any(|j| j.violation.is_some()), verdict.missing.is_empty()) {
         (true, _) => ExitCode::FAILURE,
-        (false, false) => ExitCode::from(PROVED_NOTHING),
+        (false, false) => ExitCode::from(INCONCLUSIVE),
         (false, true) => ExitCode::SUCCESS,
     }
 }
 
-fn reach(args: &Args) -> Result<(Verdict, String)> {
-    let text = std::fs::read_to_string(&args.file).with_context(|| format!("history {}", args.file.display()))?;
+fn check(args: &Args) -> Result<(Verdict, String)> {
+    let text =
+        std::fs::read_to_string(&args.file).with_context(|| format!("can't read history {}", args.file.display()))?;
     let history = History::read(&text)?;
     let missing = args.needs.iter().filter(|need| !need.is_met(&history)).map(ToString::to_string).collect();
     Ok((Verdict { facts: history.all().count(), judgements: judge(&history), missing }, text))
@@ -78,7 +80,7 @@ impl Verdict {
         }
         println!("{} facts", self.facts);
         if !self.missing.is_empty() {
-            println!("This run proved nothing: it did not exercise {}", self.missing.join(", "));
+            println!("This run proves nothing, because these events did not occur: {}", self.missing.join(", "));
         }
     }
 }

@@ -1,39 +1,39 @@
-//! What a run must have exercised. A run that did not proves nothing, however well it ended.
+//! Events that must occur during a run. Otherwise, the run proves nothing, even if all invariants hold.
 
 use std::fmt;
 use std::str::FromStr;
 
 use super::{BrokerDeed, Fact, Fault, History, ReplicaDeed, calls};
 
-/// Something that a run must have exercised.
+/// An event that must occur during a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Need {
-    /// A controller was killed while the answer to a client's write was due.
+    /// A controller was killed while a client was waiting for the response to a write.
     Kill,
-    /// A device refused an instruction of a former tenure or a former boot.
+    /// A device refused an instruction from an earlier tenure or for an earlier boot.
     StaleCommand,
-    /// A replica replaced its state by another one's snapshot.
+    /// A replica replaced its state with a snapshot from another replica.
     Snapshot,
-    /// A second node took charge.
+    /// More than one node was in charge during the run.
     Failover,
-    /// A controller was stopped, and went on later.
+    /// A controller was paused, and resumed later.
     Pause,
-    /// A link passed nothing for a while.
+    /// A network link was cut.
     Cut,
     /// A broker was killed.
     BrokerKill,
-    /// A broker lost what it had kept.
+    /// A broker lost its stored data.
     BrokerWipe,
-    /// A client was not told what became of its write.
+    /// A client did not learn the result of a write.
     UnknownOutcome,
     /// All devices lost power.
     PowerCut,
-    /// The backend kept nothing of what it was told, and kept something whose answer was lost.
+    /// The backend failed to store some outcomes, and received others twice because its response had been lost.
     BackendFails,
 }
 
 impl Need {
-    /// All of them, with their names.
+    /// All variants, with their names.
     pub const ALL: [(Self, &str); 11] = [
         (Self::Kill, "kill"),
         (Self::StaleCommand, "stale-command"),
@@ -48,7 +48,7 @@ impl Need {
         (Self::BackendFails, "backend-fails"),
     ];
 
-    /// True for a run that exercised it.
+    /// Returns true if this event occurred.
     pub fn is_met(self, history: &History) -> bool {
         match self {
             Self::Kill => has_kill_with_open_write(history),
@@ -63,7 +63,7 @@ impl Need {
             Self::BrokerWipe => has_broker(history, BrokerDeed::Wiped),
             Self::UnknownOutcome => calls(history).iter().any(|call| call.is_write() && call.is_open()),
             Self::PowerCut => has(history, Fault::PowerCut),
-            Self::BackendFails => has_failing_backend(history),
+            Self::BackendFails => has_backend_failure(history),
         }
     }
 }
@@ -73,15 +73,15 @@ fn has(history: &History, fault: Fault) -> bool {
 }
 
 fn has_broker(history: &History, deed: BrokerDeed) -> bool {
-    history.all().any(|told| matches!(&told.fact, Fact::Broker(fact) if fact.did == deed))
+    history.all().any(|numbered| matches!(&numbered.fact, Fact::Broker(fact) if fact.did == deed))
 }
 
-fn has_failing_backend(history: &History) -> bool {
-    let told = || history.backends().filter(|(_, fact)| !fact.outcomes.is_empty());
-    let refuses = told().any(|(_, fact)| !fact.kept);
+fn has_backend_failure(history: &History) -> bool {
+    let exchanges = || history.backends().filter(|(_, fact)| !fact.outcomes.is_empty());
+    let refuses = exchanges().any(|(_, fact)| !fact.kept);
     let mut kept = std::collections::BTreeSet::new();
     let numbers =
-        told().filter(|(_, fact)| fact.kept).flat_map(|(_, f)| f.outcomes.iter().map(|o| (&f.series, o.number)));
+        exchanges().filter(|(_, fact)| fact.kept).flat_map(|(_, f)| f.outcomes.iter().map(|o| (&f.series, o.number)));
     refuses && numbers.filter(|outcome| !kept.insert(*outcome)).count() > 0
 }
 
@@ -111,7 +111,7 @@ impl FromStr for Need {
     fn from_str(text: &str) -> Result<Self, String> {
         let found = Self::ALL.iter().find(|(_, name)| *name == text).map(|(need, _)| *need);
         let names = || Self::ALL.map(|(_, name)| name).join(", ");
-        found.ok_or_else(|| format!("a run can't need {text:?}: use {}", names()))
+        found.ok_or_else(|| format!("unknown event {text:?}: use one of {}", names()))
     }
 }
 
@@ -121,7 +121,7 @@ mod tests {
     use crate::testing::{call, fault, history, place, placed, unknown};
 
     #[test]
-    fn a_kill_proves_something_only_while_a_write_waits_for_its_answer() {
+    fn kill_counts_only_if_a_write_is_pending() {
         let kill = fault(10, Fault::Kill);
         let waits = call(1, 9, 11, place("quick"), placed(true));
         let answered = call(1, 8, 9, place("quick"), placed(true));
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn every_need_is_missing_from_an_empty_history_and_has_a_name() {
+    fn every_need_has_a_name_and_is_not_met_by_empty_history() {
         for (need, name) in Need::ALL {
             assert!(!need.is_met(&History::default()), "{name}");
             assert_eq!(name.parse(), Ok(need));

@@ -1,46 +1,45 @@
-//! The calls of the order API: each half of a call beside the other one.
+//! Combines the two facts about each call to the order API: the request and the response.
 
 use std::collections::BTreeMap;
 
 use super::{Answer, Ask, History, Step};
 
-/// A call, whole or with its answer missing.
+/// A call to the order API. The response may be missing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call<'a> {
-    /// The line of its beginning.
+    /// Line number of the request.
     pub line: usize,
-    /// The line of its answer.
+    /// Line number of the response.
     pub answer_line: Option<usize>,
-    /// When it was sent.
+    /// Time of the request.
     pub from_ms: u64,
-    /// When it was answered; None when its effect may still come.
+    /// Time of the response. None if the call may still take effect.
     pub to_ms: Option<u64>,
-    /// The node that was asked.
+    /// ID of the node that received the request.
     pub node: u64,
-    /// What was asked.
     pub ask: &'a Ask,
-    /// What was answered; a call without an answer is `None`.
+    /// Content of the response. None if the history does not contain it.
     pub answer: Option<&'a Answer>,
 }
 
 impl Call<'_> {
-    /// True when nobody knows whether it took effect.
+    /// Returns true if it is unknown whether the call took effect.
     pub fn is_open(&self) -> bool {
         matches!(self.answer, None | Some(Answer::Unknown { .. }))
     }
 
-    /// True for what changes an order.
+    /// Returns true if the call may change an order.
     pub fn is_write(&self) -> bool {
         !matches!(self.ask, Ask::Show { .. })
     }
 
-    /// The lines that a reader has to look at.
+    /// Returns the line numbers of this call.
     pub fn lines(&self) -> Vec<usize> {
         [Some(self.line), self.answer_line].into_iter().flatten().collect()
     }
 }
 
-/// All calls, in the order of their beginnings.
+/// Returns all calls, ordered by the time of the request.
 pub fn calls(history: &History) -> Vec<Call<'_>> {
     let mut calls: Vec<Call<'_>> = Vec::new();
     let mut at: BTreeMap<u64, usize> = BTreeMap::new();

@@ -1,91 +1,91 @@
-//! Reads a history. A last line that is cut off is what a killed writer leaves, and is left out; any other bad line is an error.
+//! Reads a history. An incomplete last line is skipped, because the process that wrote it may have been killed. Any other invalid line is
+//! an error.
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::{BackendFact, BrokerFact, ClientFact, DeviceFact, Fact, FaultFact, ReplicaFact};
 
-/// A line that is none.
+/// A line that can't be parsed.
 #[derive(Debug, thiserror::Error)]
-#[error("line {line} is no fact of a history: {why}")]
+#[error("line {line} is not a valid fact: {why}")]
 pub struct BadLine {
-    /// Its number, from 1.
+    /// Line number, starting at 1.
     pub line: usize,
-    /// What is wrong with it.
+    /// Description of the error.
     pub why: String,
 }
 
-/// A fact and the line it stands on.
+/// A fact with its line number.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told<T> {
-    /// From 1.
+pub struct NumberedFact<T> {
+    /// Line number, starting at 1.
     pub line: usize,
-    /// What happened.
     pub fact: T,
 }
 
-/// Everything that happened, by time. Facts of one millisecond keep the order in which they were written.
+/// All facts of a run, ordered by time. Facts with the same time keep the order of their lines.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History {
-    told: Vec<Told<Fact>>,
+    facts: Vec<NumberedFact<Fact>>,
 }
 
 impl History {
-    /// Reads the lines of a history.
+    /// Parses the lines of a history.
     pub fn read(text: &str) -> Result<Self, BadLine> {
-        let mut told = Vec::new();
+        let mut facts = Vec::new();
         for (at, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
             match parse(line) {
-                Ok(fact) => told.push(Told { line: at + 1, fact }),
+                Ok(fact) => facts.push(NumberedFact { line: at + 1, fact }),
                 Err(_) if !text.ends_with('\n') && at + 1 == text.lines().count() => {}
                 Err(why) => return Err(BadLine { line: at + 1, why }),
             }
         }
-        told.sort_by_key(|told| told.fact.t_ms());
-        Ok(Self { told })
+        facts.sort_by_key(|numbered| numbered.fact.t_ms());
+        Ok(Self { facts })
     }
 
-    /// Every fact.
-    pub fn all(&self) -> impl Iterator<Item = &Told<Fact>> {
-        self.told.iter()
+    /// Returns all facts.
+    pub fn all(&self) -> impl Iterator<Item = &NumberedFact<Fact>> {
+        self.facts.iter()
     }
 
-    /// What devices wrote.
+    /// Returns the facts recorded by devices, with their line numbers.
     pub fn devices(&self) -> impl Iterator<Item = (usize, &DeviceFact)> {
-        self.told.iter().filter_map(|told| match &told.fact {
-            Fact::Device(fact) => Some((told.line, fact)),
+        self.facts.iter().filter_map(|numbered| match &numbered.fact {
+            Fact::Device(fact) => Some((numbered.line, fact)),
             Fact::Client(_) | Fact::Replica(_) | Fact::Broker(_) | Fact::Fault(_) | Fact::Backend(_) => None,
         })
     }
 
-    /// What clients wrote.
+    /// Returns the facts recorded by clients, with their line numbers.
     pub fn clients(&self) -> impl Iterator<Item = (usize, &ClientFact)> {
-        self.told.iter().filter_map(|told| match &told.fact {
-            Fact::Client(fact) => Some((told.line, fact)),
+        self.facts.iter().filter_map(|numbered| match &numbered.fact {
+            Fact::Client(fact) => Some((numbered.line, fact)),
             Fact::Device(_) | Fact::Replica(_) | Fact::Broker(_) | Fact::Fault(_) | Fact::Backend(_) => None,
         })
     }
 
-    /// What controllers wrote.
+    /// Returns the facts recorded by controllers, with their line numbers.
     pub fn replicas(&self) -> impl Iterator<Item = (usize, &ReplicaFact)> {
-        self.told.iter().filter_map(|told| match &told.fact {
-            Fact::Replica(fact) => Some((told.line, fact)),
+        self.facts.iter().filter_map(|numbered| match &numbered.fact {
+            Fact::Replica(fact) => Some((numbered.line, fact)),
             Fact::Device(_) | Fact::Client(_) | Fact::Broker(_) | Fact::Fault(_) | Fact::Backend(_) => None,
         })
     }
 
-    /// What the main backend wrote.
+    /// Returns the facts recorded by the main backend, with their line numbers.
     pub fn backends(&self) -> impl Iterator<Item = (usize, &BackendFact)> {
-        self.told.iter().filter_map(|told| match &told.fact {
-            Fact::Backend(fact) => Some((told.line, fact)),
+        self.facts.iter().filter_map(|numbered| match &numbered.fact {
+            Fact::Backend(fact) => Some((numbered.line, fact)),
             Fact::Device(_) | Fact::Client(_) | Fact::Replica(_) | Fact::Broker(_) | Fact::Fault(_) => None,
         })
     }
 
-    /// What was broken on purpose.
+    /// Returns the injected faults, with their line numbers.
     pub fn faults(&self) -> impl Iterator<Item = (usize, &FaultFact)> {
-        self.told.iter().filter_map(|told| match &told.fact {
-            Fact::Fault(fact) => Some((told.line, fact)),
+        self.facts.iter().filter_map(|numbered| match &numbered.fact {
+            Fact::Fault(fact) => Some((numbered.line, fact)),
             Fact::Device(_) | Fact::Client(_) | Fact::Replica(_) | Fact::Broker(_) | Fact::Backend(_) => None,
         })
     }
@@ -101,7 +101,7 @@ fn parse(line: &str) -> Result<Fact, String> {
         () if is_by("broker") => of::<BrokerFact>(value).map(Fact::Broker),
         () if is_by("backend") => of::<BackendFact>(value).map(Fact::Backend),
         () if is_by("fault") => of::<FaultFact>(value).map(Fact::Fault),
-        () => Err("nobody of device, client, replica, broker, backend and fault wrote it".to_owned()),
+        () => Err("it has no field device, client, replica, broker, backend or fault".to_owned()),
     }
 }
 
@@ -115,7 +115,7 @@ mod tests {
     use crate::{Answer, Ask, Fault, Outcome, ReplicaDeed, Step};
 
     #[test]
-    fn every_kind_of_fact_is_read_as_it_was_written() {
+    fn facts_round_trip_through_history() {
         let ask = Ask::Place { order: "a".to_owned(), items: vec!["quick".to_owned()] };
         let call = |t_ms, step| Fact::Client(ClientFact { t_ms, client: "c".to_owned(), call: 7, step });
         let deed = ReplicaDeed::Applied { index: 9, digest: u32::MAX, state: None, broken: None };
@@ -134,11 +134,11 @@ mod tests {
         ];
         let lines: Vec<String> = facts.iter().map(|f| serde_json::to_string(f).unwrap()).collect();
         let history = History::read(&lines.join("\n")).unwrap();
-        assert_eq!(history.all().map(|told| told.fact.clone()).collect::<Vec<_>>(), facts);
+        assert_eq!(history.all().map(|numbered| numbered.fact.clone()).collect::<Vec<_>>(), facts);
     }
 
     #[test]
-    fn a_line_cut_off_at_the_end_is_left_out_and_any_other_is_an_error() {
+    fn only_an_incomplete_last_line_is_skipped() {
         let good = r#"{"t_ms":1,"device":"robot1","event":"booted"}"#;
         let history = History::read(&format!("{good}\n{{\"t_ms\":2,\"dev")).unwrap();
         assert_eq!(history.all().count(), 1);

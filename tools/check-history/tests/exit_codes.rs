@@ -1,15 +1,15 @@
-//! The command as a process.
+//! Runs the command and checks its exit codes.
 
 use std::process::Command;
 
 use serde_json::Value;
 
 #[test]
-fn exit_code_tells_a_good_history_from_a_broken_one_and_from_one_that_proves_nothing() {
-    let dir = tempfile::tempdir().expect("a temporary folder");
+fn exit_code_distinguishes_valid_invalid_and_inconclusive_runs() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let file = dir.path().join("history.jsonl");
     let judge = |lines: &[&str], more: &[&str]| {
-        std::fs::write(&file, lines.join("\n") + "\n").expect("the folder can be written");
+        std::fs::write(&file, lines.join("\n") + "\n").expect("the file can be written");
         let judged = Command::new(env!("CARGO_BIN_EXE_brigade-check-history")).arg(&file).args(more).output();
         let judged = judged.expect("the program was built with the test");
         (judged.status.code(), String::from_utf8_lossy(&judged.stdout).into_owned())
@@ -23,7 +23,7 @@ fn exit_code_tells_a_good_history_from_a_broken_one_and_from_one_that_proves_not
     assert!(broken.1.contains(&format!("        3: {start}")), "the line is shown: {}", broken.1);
     let nothing = judge(&[start, kill], &["--needs", "kill,stale-command"]);
     assert_eq!(nothing.0, Some(3), "{}", nothing.1);
-    assert!(nothing.1.contains("did not exercise kill, stale-command"), "{}", nothing.1);
+    assert!(nothing.1.contains("did not occur: kill, stale-command"), "{}", nothing.1);
     let json = judge(&[start], &["--json"]);
     assert!(serde_json::from_str::<Value>(&json.1).is_ok_and(|v| v["facts"] == 1), "{}", json.1);
     assert_eq!(judge(&["no history"], &[]).0, Some(1));

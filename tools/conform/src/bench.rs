@@ -1,6 +1,6 @@
-//! The bench: one connection on which a controller is played for one device, and what was heard from it.
+//! The test bench. It acts as the controller of one device over a single connection, and records the device's messages.
 //!
-//! It answers each heartbeat as `answers` says while anything is waited for, so that a device never leaves for want of an answer.
+//! While waiting, the bench answers heartbeats as specified by `answers`. Otherwise, the device would switch to another broker.
 
 use std::time::Duration;
 
@@ -17,29 +17,29 @@ use brigade_protocol::{
     Leaf, Lease, Message, Millis, Op, State, TaskLine, Topic, ZoneOp,
 };
 
-/// How long a device may take for anything that it does at once, beside one heartbeat: slow links, busy machines.
+/// Minimum time limit for an immediate reaction. It allows for slow links and busy machines.
 const PATIENCE_MS: Millis = 3_000;
-/// How often the device is asked who it is: it may be on its way to another broker.
-const MEETINGS: u32 = 4;
-/// How long others are listened to after a heartbeat, in milliseconds: whoever is in charge answers it at once.
+/// Maximum number of requests for the device's facts. The first ones may be lost while the device is switching to another broker.
+const FACTS_REQUESTS_MAX: u32 = 4;
+/// Time to listen for other controllers after a heartbeat, in milliseconds. A controller in charge answers heartbeats immediately.
 const LISTEN_MS: Millis = 150;
-/// How long brokers may keep an instruction.
+/// Time after which brokers discard an undelivered instruction, in milliseconds.
 pub(super) const TTL_MS: Millis = 5_000;
-/// Lines of the trace that a failure shows.
+/// Maximum number of trace lines shown for a failure.
 const TRACE_LINES: usize = 14;
-/// Characters of each.
+/// Maximum length of a trace line, in characters.
 const TRACE_CHARS: usize = 360;
 
-/// How heartbeats are answered.
+/// How the bench answers heartbeats.
 #[derive(Clone, Debug)]
 pub(super) struct Answers {
-    /// False: not at all.
+    /// True if heartbeats are answered.
     pub(super) is_on: bool,
-    /// What may start.
+    /// Instructions listed in the leases. Their tasks may start.
     pub(super) open: Vec<InstructionId>,
-    /// Whether the zone is on hold.
+    /// True if the lease says that the zone is on hold.
     pub(super) held: bool,
-    /// How long a lease holds.
+    /// Duration of a lease.
     pub(super) l_ms: Millis,
 }
 
@@ -49,16 +49,17 @@ impl Default for Answers {
     }
 }
 
-/// A bench with its device.
+/// A test bench for one device.
 pub(super) struct Bench {
     client: Client,
     pub(super) options: Options,
     pub(super) hands: Hands,
-    /// The tenure that is played.
+    /// Epoch that the bench uses as the controller.
     pub(super) epoch: Epoch,
-    /// The highest epoch that was there before: whoever speaks under it is a controller.
+    /// Highest epoch seen before the bench took charge. Leader and lease messages with this epoch or a lower one come from another
+    /// controller.
     epoch_before: Epoch,
-    /// True once it has taken charge.
+    /// True once the bench has taken charge.
     is_in_charge: bool,
     pub(super) idx: u64,
     pub(super) answers: Answers,
@@ -66,17 +67,17 @@ pub(super) struct Bench {
     pub(super) watch: Watch,
     trace: Vec<String>,
     lateness: Lateness,
-    /// The settings with which the device came.
+    /// The device's facts before the first check. They contain its original settings.
     pub(super) facts_before: Option<Facts>,
-    pub(super) reboot: Option<super::lives::Reboot>,
-    /// True once the connection could not be cut: nobody tries again for half a minute each.
-    pub(super) is_uncuttable: bool,
-    /// True once a task went all its way, for what is looked at in passing.
-    pub(super) has_lived: bool,
+    pub(super) reboot: Option<super::interruptions::Reboot>,
+    /// True after a failed attempt to cut the device's connection. Further attempts would take half a minute each.
+    pub(super) cannot_be_cut: bool,
+    /// True once a task has gone through all its states, so that there are enough messages for the rules that apply to every message.
+    pub(super) has_run_through_all_states: bool,
 }
 
 impl Bench {
-    /// Connects, and waits until the device is heard.
+    /// Connects, and waits for the device's first messages.
     pub(super) async fn connect(options: Options, hands: Hands) -> Result<Self, Error> {
         let client = another_client(&options, &filters(&options)).await?;
         let answers = Answers { is_on: false, ..Answers::default() };
@@ -87,7 +88,7 @@ impl Bench {
             epoch: Epoch::new(1, 1),
             epoch_before: Epoch(0),
             is_in_charge: false,
-            // Ids and decisions of this run come after those of all former ones.
+            // Start at the current time, so that instruction IDs and `idx` are higher than in all earlier runs.
             idx: clock::wall_ms(),
             answers,
             seen: Seen::default(),
@@ -96,28 +97,30 @@ impl Bench {
             lateness: Lateness::watch(),
             facts_before: None,
             reboot: None,
-            is_uncuttable: false,
-            has_lived: false,
+            cannot_be_cut: false,
+            has_run_through_all_states: false,
         };
-        bench.meet().await.map_err(|stop| bench.absent(stop))?;
+        bench.take_charge_of_device().await.map_err(|stop| bench.absence_error(stop))?;
         Ok(bench)
     }
 
-    /// Learns who the device is, and takes charge of it. Nobody has answered it until now: it may be about to leave.
-    async fn meet(&mut self) -> Result<(), Stop> {
+    /// Requests the device's facts, and takes charge of the device. Its heartbeats have not been answered yet, so it may be about to
+    /// switch to another broker.
+    async fn take_charge_of_device(&mut self) -> Result<(), Stop> {
         let patience_ms = self.options.patience_ms;
         let mut met = Ok(());
-        for _ in 0..MEETINGS {
-            let before = self.seen.beats.last().map(|beat| beat.at);
-            let is_there = |seen: &Seen| (seen.beats.last().map(|beat| beat.at) != before).then_some(());
-            self.until("a heartbeat", patience_ms, is_there).await?;
-            // A controller would answer it now: nothing is said before that would have been heard.
-            self.pass(LISTEN_MS).await?;
+        for _ in 0..FACTS_REQUESTS_MAX {
+            let before = self.seen.heartbeats.last().map(|beat| beat.at);
+            let is_there = |seen: &Seen| (seen.heartbeats.last().map(|beat| beat.at) != before).then_some(());
+            self.wait_for("a heartbeat", patience_ms, is_there).await?;
+            // If another controller is active, it answers the heartbeat now. Listen for its answer before sending anything that could
+            // disturb it.
+            self.run_for(LISTEN_MS).await?;
             let fence = self.seen.state.as_ref().map_or(Epoch(0), |state| state.fence.epoch);
             self.epoch = self.epoch.max(fence).max(self.epoch_before);
             self.instruct(Op::FactsGet);
             met = self
-                .until("its conn, its facts and its state", PATIENCE_MS, |seen| {
+                .wait_for("conn, facts and state from the device", PATIENCE_MS, |seen| {
                     (seen.facts_live > 0 && seen.states_live > 0 && seen.conn.is_some()).then_some(())
                 })
                 .await;
@@ -128,18 +131,20 @@ impl Bench {
         met?;
         self.facts_before = self.seen.facts.clone();
         self.epoch_before = self.epoch_before.max(self.state().fence.epoch);
-        // It may not have heard of the epoch yet under which it was just asked.
+        // The device may not have reported the epoch of the request above yet.
         self.epoch_before = self.epoch_before.max(self.epoch);
-        // Stale epochs must be above those of others, too, or nobody could tell a controller from this bench.
+        // Some checks use stale epochs. These must also be higher than the epoch of any other controller, so that its messages can be
+        // distinguished from those of the bench.
         self.epoch = Epoch(self.epoch_before.0 + 10);
         (self.is_in_charge, self.answers.is_on) = (true, true);
-        self.say_leader(LeaderState::Up, self.epoch);
+        self.send_leader(LeaderState::Up, self.epoch);
         let epoch = self.epoch;
-        self.until("our epoch in its fence", patience_ms, |seen| seen.has_fence(epoch)).await
+        self.wait_for("the epoch of this test in fence.epoch", patience_ms, |seen| seen.has_fence(epoch)).await
     }
 
-    /// The device can't be driven. What it says and nobody can read is the likely cause.
-    fn absent(&self, stop: Stop) -> Error {
+    /// Returns the error for a device that can't be tested. The likely cause is malformed messages, so the error lists all violations so
+    /// far.
+    fn absence_error(&self, stop: Stop) -> Error {
         let (expected, came) = match stop {
             Stop::Broken(error) => return error,
             Stop::Failed { expected, came } => (expected, came),
@@ -151,109 +156,109 @@ impl Bench {
 
     // Time
 
-    /// Heartbeat interval of the device.
+    /// Returns the device's heartbeat interval.
     pub(super) fn hb_ms(&self) -> Millis {
         self.facts().hb_ms
     }
 
-    /// How long something may take that a device does at once.
+    /// Returns the time limit for an immediate reaction of the device.
     pub(super) fn limit_ms(&self) -> Millis {
         2 * self.hb_ms() + PATIENCE_MS
     }
 
-    /// How long it is watched that nothing happens: a device that does what it must not does it by its next heartbeat.
+    /// Returns how long to wait when checking that the device does nothing. A faulty device would do something by its next heartbeat.
     pub(super) fn quiet_ms(&self) -> Millis {
         self.hb_ms().clamp(100, 1_000)
     }
 
-    // Hearing
+    // Receiving
 
     pub(super) fn facts(&self) -> &Facts {
-        self.seen.facts.as_ref().expect("facts were heard before anything else is done")
+        self.seen.facts.as_ref().expect("`connect` waits for the facts")
     }
 
     pub(super) fn state(&self) -> &State {
-        self.seen.state.as_ref().expect("a state was heard before anything else is done")
+        self.seen.state.as_ref().expect("`connect` waits for a state")
     }
 
-    /// The line of a task in the latest state.
+    /// Returns a task's entry in the latest state.
     pub(super) fn line(&self, attempt: &Attempt) -> Option<&TaskLine> {
         self.state().tasks.iter().find(|line| line.attempt == *attempt)
     }
 
-    /// Listens, and answers, until this is so.
-    pub(super) async fn until<T>(
+    /// Handles messages until `condition` returns a value. Fails after `limit_ms`.
+    pub(super) async fn wait_for<T>(
         &mut self,
         expected: &str,
         limit_ms: Millis,
-        so: impl Fn(&Seen) -> Option<T>,
+        condition: impl Fn(&Seen) -> Option<T>,
     ) -> Result<T, Stop> {
         let deadline = clock::boottime_ms() + limit_ms;
         loop {
-            if let Some(found) = so(&self.seen) {
+            if let Some(found) = condition(&self.seen) {
                 return Ok(found);
             }
-            if !self.hear_by(deadline).await? {
+            if !self.receive_until(deadline).await? {
                 let expected = format!("{expected} within {limit_ms} ms");
                 return Err(Stop::Failed { expected, came: self.seen.summary() });
             }
         }
     }
 
-    /// Listens, and answers, for so long.
-    pub(super) async fn pass(&mut self, ms: Millis) -> Result<(), Stop> {
+    /// Handles messages for the given time.
+    pub(super) async fn run_for(&mut self, ms: Millis) -> Result<(), Stop> {
         let deadline = clock::boottime_ms() + ms;
-        while self.hear_by(deadline).await? {}
+        while self.receive_until(deadline).await? {}
         Ok(())
     }
 
-    /// The state after everything that was said until now: the one that first shows what became of an instruction that does nothing.
-    /// What `state.get` asks for could not be told from a state that was on its way already.
-    pub(super) async fn fresh(&mut self) -> Result<State, Stop> {
-        let nothing = Attempt { id: "conform-nothing".parse().expect("letters and a dash are an id"), att: 1 };
+    /// Returns a state that reflects everything sent so far. To get it, the bench sends an instruction that has no effect, and waits for
+    /// the result. `state.get` would not work, because the requested state can't be distinguished from one that was already in transit.
+    pub(super) async fn fresh_state(&mut self) -> Result<State, Stop> {
+        let nothing = Attempt { id: "conform-nothing".parse().expect("letters and a dash are a valid ID"), att: 1 };
         let id = self.instruct(Op::Ack(nothing));
         self.result(id).await?;
         Ok(self.state().clone())
     }
 
-    /// Takes the next event. False: none came by then.
-    async fn hear_by(&mut self, deadline: Millis) -> Result<bool, Stop> {
+    /// Handles the next event. Returns false if there is none before the deadline.
+    async fn receive_until(&mut self, deadline: Millis) -> Result<bool, Stop> {
         let left = Duration::from_millis(deadline.saturating_sub(clock::boottime_ms()));
         match tokio::time::timeout(left, self.client.events.next()).await {
             Err(_) => Ok(false),
-            Ok(Some(Event::Message(message))) => self.hear(&message).map(|()| true),
+            Ok(Some(Event::Message(message))) => self.receive(&message).map(|()| true),
             Ok(Some(Event::Connected { .. } | Event::Subscribed)) => Ok(true),
             Ok(Some(Event::Ended(error))) => Err(Stop::Broken(Error::Broker(error))),
             Ok(None) => Err(Stop::Broken(Error::Broker(mqtt::Error::Ended { why: "closed".to_owned() }))),
         }
     }
 
-    fn hear(&mut self, message: &mqtt::Message) -> Result<(), Stop> {
+    fn receive(&mut self, message: &mqtt::Message) -> Result<(), Stop> {
         let Ok((_, topic)) = Topic::parse(message.topic()) else { return Ok(()) };
         let (leaf, is_retained, bytes) = (topic.leaf(), message.is_retained(), message.payload());
         if matches!(leaf, Leaf::Leader | Leaf::Lease) {
-            return self.hear_controller(leaf, is_retained, bytes);
+            return self.check_other_controller(leaf, is_retained, bytes);
         }
         let text = String::from_utf8_lossy(bytes).into_owned();
         if leaf != Leaf::Hb {
             self.note("<", leaf, &text);
         }
         let decoded = Message::decode(leaf, bytes);
-        self.watch.look(leaf, message, &decoded);
+        self.watch.check_message(leaf, message, &decoded);
         let Ok(decoded) = decoded else { return Ok(()) };
         let beat = match &decoded {
             Message::Heartbeat(beat) if !is_retained => Some(beat.clone()),
             _ => None,
         };
-        self.seen.take(decoded, is_retained);
+        self.seen.record(decoded, is_retained);
         if let Some(beat) = beat.filter(|_| self.answers.is_on) {
             self.answer(&beat);
         }
         Ok(())
     }
 
-    /// Another controller in the same kitchen makes every finding worthless.
-    fn hear_controller(&mut self, leaf: Leaf, is_retained: bool, bytes: &[u8]) -> Result<(), Stop> {
+    /// Stops the run if another controller is active in the kitchen, because the findings would be unreliable.
+    fn check_other_controller(&mut self, leaf: Leaf, is_retained: bool, bytes: &[u8]) -> Result<(), Stop> {
         let epoch = match Message::decode(leaf, bytes) {
             Ok(Message::Leader(leader)) => leader.epoch,
             Ok(Message::Lease(lease)) => lease.epoch,
@@ -268,16 +273,16 @@ impl Bench {
         Ok(())
     }
 
-    // Saying
+    // Sending
 
-    /// An instruction of the next decision. Its id.
+    /// Sends an instruction with the next index, and returns its ID.
     pub(super) fn instruct(&mut self, op: Op) -> InstructionId {
         let cmd = self.cmd(op);
-        self.say_cmd(&cmd);
+        self.send_cmd(&cmd);
         cmd.id
     }
 
-    /// An instruction of the next decision, not sent yet.
+    /// Creates an instruction with the next index, without sending it.
     pub(super) fn cmd(&mut self, op: Op) -> Cmd {
         let idx = self.next_idx();
         let id = InstructionId { index: idx, n: 0 };
@@ -289,33 +294,33 @@ impl Bench {
         self.idx
     }
 
-    pub(super) fn say_cmd(&mut self, cmd: &Cmd) {
+    pub(super) fn send_cmd(&mut self, cmd: &Cmd) {
         if let Op::Ack(attempt) = &cmd.op {
             self.watch.acknowledged(attempt);
         }
-        self.say_json(Leaf::Cmd, &String::from_utf8_lossy(&Message::from(cmd.clone()).encode()));
+        self.send_json(Leaf::Cmd, &String::from_utf8_lossy(&Message::from(cmd.clone()).encode()));
     }
 
-    /// Publishes on the device's own topic what may be no message at all.
-    pub(super) fn say_json(&mut self, leaf: Leaf, text: &str) {
+    /// Publishes text on a topic of the device, even if it is not a valid message.
+    pub(super) fn send_json(&mut self, leaf: Leaf, text: &str) {
         self.publish(&Topic::Device(self.options.device.clone(), leaf), text.as_bytes().to_vec());
     }
 
-    /// Answers a heartbeat as `answers` says.
+    /// Answers a heartbeat as specified by `answers`.
     fn answer(&mut self, beat: &Heartbeat) {
         let Answers { open, held, l_ms, .. } = self.answers.clone();
         self.lease(Lease { boot: beat.boot, seq: beat.seq, epoch: self.epoch, l_ms, held, open });
     }
 
-    /// Answers the latest heartbeat with this.
+    /// Answers the latest heartbeat with a lease for the given instructions.
     pub(super) fn lease_now(&mut self, open: &[InstructionId]) {
         let lease = self.lease_of_latest(open);
         self.lease(lease);
     }
 
-    /// A lease that would answer the latest heartbeat.
+    /// Returns a lease that answers the latest heartbeat.
     pub(super) fn lease_of_latest(&self, open: &[InstructionId]) -> Lease {
-        let seq = self.seen.beats.last().map_or(0, |beat| beat.heartbeat.seq);
+        let seq = self.seen.heartbeats.last().map_or(0, |beat| beat.heartbeat.seq);
         Lease { boot: self.seen.boot(), seq, epoch: self.epoch, l_ms: LEASE_MS, held: false, open: open.to_vec() }
     }
 
@@ -323,25 +328,25 @@ impl Bench {
         self.publish(&Topic::Device(self.options.device.clone(), Leaf::Lease), Message::from(lease).encode());
     }
 
-    /// From here on leases name this, too; the latest heartbeat is answered so at once.
-    pub(super) fn open(&mut self, id: InstructionId) {
+    /// Adds an instruction to all future leases, and immediately answers the latest heartbeat.
+    pub(super) fn allow_start(&mut self, id: InstructionId) {
         self.answers.open.push(id);
         self.lease_now(&self.answers.open.clone());
     }
 
-    pub(super) fn say_leader(&mut self, st: LeaderState, epoch: Epoch) {
+    pub(super) fn send_leader(&mut self, st: LeaderState, epoch: Epoch) {
         let leader = Leader { epoch, node: 1, st, brokers: Vec::new() };
         self.publish(&Topic::Leader, Message::from(leader).encode());
     }
 
-    /// The next controller is in charge.
+    /// Switches to a higher epoch, as if a new controller had taken charge.
     pub(super) fn next_epoch(&mut self) -> Epoch {
         self.epoch = Epoch(self.epoch.0 + 10);
         self.epoch
     }
 
-    /// Hold or resume for a zone, or for the kitchen.
-    pub(super) fn say_all(&mut self, op: ZoneOp, idx: u64, zone: Option<Id>) {
+    /// Publishes a hold or resume for a zone, or for the whole kitchen.
+    pub(super) fn send_all_cmd(&mut self, op: ZoneOp, idx: u64, zone: Option<Id>) {
         let cmd = AllCmd { id: InstructionId { index: idx, n: 1 }, epoch: self.epoch, idx, op, zone };
         self.publish(&Topic::All, Message::from(cmd).encode());
     }
@@ -356,26 +361,26 @@ impl Bench {
         self.publish_as(publication.retained(leaf == Leaf::Leader));
     }
 
-    /// Publishes anything. A connection that takes nothing any more is noticed where the answer is waited for.
+    /// Publishes a message. A broken connection is only detected later, while waiting for a response.
     pub(super) fn publish_as(&mut self, publication: Publication) {
         let _ = self.client.publisher.publish(publication);
     }
 
-    // What became of it
+    // Results
 
-    /// Waits for what became of an instruction.
+    /// Waits for the result of an instruction.
     pub(super) async fn result(&mut self, id: InstructionId) -> Result<CommandResult, Stop> {
-        let expected = format!("a result of instruction {id} in cmds");
-        self.until(&expected, self.limit_ms(), |seen| seen.result(id)).await
+        let expected = format!("a result for instruction {id} in cmds");
+        self.wait_for(&expected, self.limit_ms(), |seen| seen.result(id)).await
     }
 
-    /// Waits for what became of an instruction, which must be this.
+    /// Waits for the result of an instruction, and fails if it differs from `expected`.
     pub(super) async fn expect_result(&mut self, id: InstructionId, expected: CommandResult) -> Result<(), Stop> {
         let came = self.result(id).await?;
         super::expect(came == expected, || (format!("{expected:?} for instruction {id}"), format!("{came:?}")))
     }
 
-    /// Something is done by hand while heartbeats are answered. The hand goes back to where it was.
+    /// Performs a manual step. Heartbeats are still answered in the meantime.
     pub(super) async fn by_hand(&mut self, hand: impl Fn(&mut Hands) -> &mut Hand, word: &str) -> Result<(), Stop> {
         let lane = self.lane();
         let mut taken = std::mem::take(hand(&mut self.hands));
@@ -386,7 +391,7 @@ impl Bench {
                 tokio::select! {
                     biased;
                     done = &mut work => break done,
-                    heard = self.hear_by(soon) => drop(heard?),
+                    heard = self.receive_until(soon) => drop(heard?),
                 }
             }
         };
@@ -401,24 +406,26 @@ impl Bench {
         self.trace.push(format!("{:>7} {way} {leaf} {cut}", clock::boottime_ms() % 1_000_000));
     }
 
-    /// A new check begins.
+    /// Clears the trace for a new check.
     pub(super) fn clear_trace(&mut self) {
         self.trace.clear();
         self.lateness.reset();
     }
 
-    /// The end of what was said and heard since then, and how late this machine was meanwhile.
+    /// Returns the last lines of the trace. If timers on this machine were late, another line says by how much.
     pub(super) fn trace(&self) -> Vec<String> {
-        let late = self.is_late().then(|| format!("This machine itself was late by {} ms.", self.lateness.ms()));
+        let late = self
+            .is_late()
+            .then(|| format!("Timers on the machine that runs this test were up to {} ms late.", self.lateness.ms()));
         self.trace[self.trace.len().saturating_sub(TRACE_LINES)..].iter().cloned().chain(late).collect()
     }
 
-    /// True if this machine was late since the check began, by what makes a difference between two heartbeats.
+    /// True if, since the check began, timers on this machine have been late enough to distort the timing of heartbeats.
     pub(super) fn is_late(&self) -> bool {
         self.lateness.ms() > (self.hb_ms() / 10).clamp(15, 100)
     }
 
-    /// Takes back what a broker keeps of this bench, and says goodbye.
+    /// Removes the bench's retained message from the broker, and disconnects.
     pub(super) async fn close(mut self) {
         let leader = Topic::Leader.name(&self.options.kitchen);
         self.publish_as(Publication::new(leader, Vec::new(), Qos::AtLeastOnce).retained(true));

@@ -1,4 +1,4 @@
-//! Connections to the broker: the bench's own, a newcomer's, and one under the device's own client id.
+//! Connections to the broker: the bench's own, those of additional clients, and one with the device's client ID.
 
 use super::bench::Bench;
 use super::{Error, Options, Stop};
@@ -6,26 +6,26 @@ use brigade_mqtt::{self as mqtt, Client, Event, Qos};
 use brigade_protocol::{DeviceId, Id, Leaf, Topic};
 
 impl Bench {
-    /// Another client of the same broker.
+    /// Connects another client to the same broker.
     pub(super) async fn another(&self, filters: &[(String, Qos)]) -> Result<Client, Stop> {
         Ok(another_client(&self.options, filters).await?)
     }
 }
 
-/// What the bench subscribes to. Quality of service 1 everywhere, so that what a device publishes can be told.
+/// Returns the bench's subscriptions. They all use QoS 1, because a lower QoS would hide the QoS of the device's messages.
 pub(super) fn filters(options: &Options) -> Vec<(String, Qos)> {
     let own = |leaf: Leaf| Topic::Device(options.device.clone(), leaf).name(&options.kitchen);
     let leaves = Leaf::FROM_DEVICE.into_iter().chain([Leaf::Lease]).map(own);
     leaves.chain([Topic::Leader.name(&options.kitchen)]).map(|filter| (filter, Qos::AtLeastOnce)).collect()
 }
 
-/// Connects under a name that nobody has.
+/// Connects with a new, unique client ID.
 pub(super) async fn another_client(options: &Options, filters: &[(String, Qos)]) -> Result<Client, Error> {
     let client_id = format!("{}.conform.{:08x}", options.kitchen, rand::random::<u32>());
     connect_as(options, client_id, filters).await
 }
 
-/// Connects under this client id, and waits until that stands.
+/// Connects with the given client ID, and waits until the connection and its subscriptions are established.
 pub(super) async fn connect_as(options: &Options, id: String, filters: &[(String, Qos)]) -> Result<Client, Error> {
     let mut mqtt = mqtt::Options::new(options.broker.clone(), id);
     mqtt.credentials = options.credentials.clone();
@@ -43,7 +43,7 @@ pub(super) async fn connect_as(options: &Options, id: String, filters: &[(String
     }
 }
 
-/// The id under which a device must connect.
+/// Returns the client ID that a device must use.
 pub(super) fn client_id(kitchen: &Id, device: &DeviceId) -> String {
     format!("{kitchen}.{device}")
 }

@@ -1,4 +1,4 @@
-//! What needs a hand: the power switch of a device, and a pizza that is put into an oven and taken out again.
+//! Manual steps: power-cycling the device, and loading and emptying an oven.
 
 use std::io::{BufRead, Write};
 
@@ -9,46 +9,44 @@ use super::connections::connect_as;
 use brigade_mqtt::{Publication, Qos};
 use brigade_protocol::{Lane, Millis};
 
-/// What a call of a hand's owner does. Err: why it was not done.
+/// A function that performs a manual step. If it can't, the error says why.
 pub type Deed = Box<dyn FnMut() -> Result<(), String> + Send>;
 
-/// How one of these things is done.
+/// How a manual step is performed.
 #[derive(Default)]
 pub enum Hand {
-    /// Not at all; the text names the option with which it would be.
+    /// Not available.
     #[default]
     Missing,
-    /// By a shell command.
     Command(String),
-    /// By a person, who is asked on the terminal.
+    /// By a person, who is asked at the terminal.
     Person,
-    /// By a function.
     Call(Deed),
-    /// In the world of simulated devices (docs/firmware.md).
+    /// By changing the simulation. This works only for simulated devices (docs/devices/firmware.md).
     World(Box<Options>),
 }
 
-/// The hands.
+/// How each manual step is performed.
 #[derive(Default)]
 pub struct Hands {
-    /// Cuts the device's power and gives it back.
+    /// Switches the device's power off and on again.
     pub power_cycle: Hand,
-    /// Puts a pizza, or what its sensor takes for one, into the first slot of an oven.
+    /// Puts a pizza, or anything that the sensor mistakes for one, into the first slot of an oven.
     pub load: Hand,
-    /// Takes it out again.
+    /// Empties that slot.
     pub clear: Hand,
-    /// Checks that the machine stands still: Ok if it does.
+    /// Checks whether the machine is standing still. Returns Ok if it is.
     pub still: Hand,
 }
 
-/// A person is asked; a machine may take this long, in milliseconds, until something is moved.
+/// Time allowed for a manual step, in milliseconds. A person may have to react, or a machine to move.
 pub(super) const HAND_MS: Millis = 30_000;
 
 impl Hand {
-    /// Does it. Err: why it was not done.
+    /// Performs this step. If that fails, the error says why.
     pub(super) async fn work(&mut self, word: &str, lane: Lane) -> Result<(), String> {
         match self {
-            Self::Missing => Err(format!("it needs a hand: {}", option(word))),
+            Self::Missing => Err(format!("this check needs a manual step: {}", option(word))),
             Self::Command(command) => run(command).await,
             Self::Person => ask(word.to_owned()).await,
             Self::Call(deed) => deed(),
@@ -56,7 +54,7 @@ impl Hand {
         }
     }
 
-    /// True if it takes no person's time: it may be used where milliseconds count.
+    /// True if no person is involved, so that the step is fast enough for checks with tight timing.
     pub(super) fn is_quick(&self) -> bool {
         matches!(self, Self::Command(_) | Self::Call(_) | Self::World(_))
     }
@@ -64,13 +62,13 @@ impl Hand {
 
 fn option(word: &str) -> &'static str {
     match word {
-        "load" | "clear" => "give --load and --clear, or --simulated, or run it on a terminal",
-        "still" => "give --still COMMAND",
-        _ => "give --power-cycle COMMAND, or run it on a terminal",
+        "load" | "clear" => "pass --load and --clear, or --simulated, or run this command in a terminal",
+        "still" => "pass --still COMMAND",
+        _ => "pass --power-cycle COMMAND, or run this command in a terminal",
     }
 }
 
-/// Tells the world of simulated devices what was put where.
+/// Tells the simulated devices that the slot has been filled or emptied.
 async fn change_world(options: &Options, lane: Lane, word: &str) -> Result<(), String> {
     let ev = if word == "load" { "placed" } else { "discarded" };
     let (kitchen, oven) = (&options.kitchen, &options.device);
@@ -91,14 +89,14 @@ async fn run(command: &str) -> Result<(), String> {
     if ended.status.success() { Ok(()) } else { Err(format!("{command}: {} {said}", ended.status)) }
 }
 
-/// Asks on the terminal; Enter says that it is done, anything else that it can't be.
+/// Asks a person at the terminal to perform the step. Enter confirms it; any other input skips it.
 async fn ask(word: String) -> Result<(), String> {
     let asked = tokio::task::spawn_blocking(move || {
         let what = match word.as_str() {
             "load" => "Put a pizza into the first slot of the oven",
-            "clear" => "Take out what is in the first slot of the oven",
-            "still" => "Look whether the machine stands still",
-            _ => "Cut the power of the device and give it back",
+            "clear" => "Empty the first slot of the oven",
+            "still" => "Check that the machine is standing still",
+            _ => "Switch the device's power off and on again",
         };
         eprint!("{what}, then press Enter (or type s to skip): ");
         let _ = std::io::stderr().flush();
@@ -106,5 +104,5 @@ async fn ask(word: String) -> Result<(), String> {
         let read = std::io::stdin().lock().read_line(&mut line);
         read.is_ok_and(|bytes| bytes > 0) && line.trim().is_empty()
     });
-    if asked.await.unwrap_or(false) { Ok(()) } else { Err("nobody did it".to_owned()) }
+    if asked.await.unwrap_or(false) { Ok(()) } else { Err("the manual step was skipped".to_owned()) }
 }

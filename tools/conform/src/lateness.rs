@@ -1,4 +1,4 @@
-//! How late this machine itself is: a bench that sleeps too long blames the device for it.
+//! Measures by how much timers on this machine are late. Otherwise, the bench might blame the device for such delays.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,17 +8,17 @@ use tokio::task::JoinHandle;
 
 use brigade_protocol::Millis;
 
-/// How often it is looked at.
+/// Interval of the measurement.
 const TICK: Duration = Duration::from_millis(10);
 
-/// The greatest delay of a task that wants to run every 10 ms, since the last reset.
+/// Maximum delay since the last reset, as measured by a task that should run every 10 ms.
 pub(super) struct Lateness {
     late_ms: Arc<AtomicU64>,
     task: JoinHandle<()>,
 }
 
 impl Lateness {
-    /// Begins to look. Must be called within a tokio runtime.
+    /// Starts measuring. Must be called within a tokio runtime.
     pub(super) fn watch() -> Self {
         let late_ms = Arc::new(AtomicU64::new(0));
         let seen = late_ms.clone();
@@ -33,12 +33,12 @@ impl Lateness {
         Self { late_ms, task }
     }
 
-    /// Forgets what was.
+    /// Resets the maximum.
     pub(super) fn reset(&self) {
         self.late_ms.store(0, Ordering::Relaxed);
     }
 
-    /// The greatest delay since then, in milliseconds.
+    /// Returns the maximum delay since the last reset, in milliseconds.
     pub(super) fn ms(&self) -> Millis {
         self.late_ms.load(Ordering::Relaxed)
     }

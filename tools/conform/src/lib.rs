@@ -1,16 +1,17 @@
-//! `brigade-conform`: plays the controller for one device, and judges it by every rule of docs/device-protocol.md.
+//! `brigade-conform`: acts as the controller of one device, and checks the device against every rule in docs/devices/protocol.md.
 //!
-//! It knows the protocol and MQTT and nothing of kitchens, and uses none of the device's own code: what it finds is what a controller would
-//! meet. Each rule has a check, or a sentence that says why nobody can tell from outside; `coverage` below holds that to the document.
+//! It uses the same protocol and MQTT libraries as the controller, but not the device library: like a real controller, it sees only the
+//! device's messages. Each rule has a check, or a reason why it can't be checked from outside. `coverage` below verifies that no rule is
+//! missing.
 //!
-//! It never answers for a device that another controller has: it ends as soon as it hears one.
+//! It must not interfere with a real controller, so it stops as soon as it detects one.
 
 mod bench;
 mod checks;
 mod connections;
 mod hands;
+mod interruptions;
 mod lateness;
-mod lives;
 mod report;
 mod rules;
 mod seen;
@@ -30,64 +31,60 @@ use brigade_net::clock;
 use brigade_net::tls::Dialer;
 use brigade_protocol::{DeviceId, Epoch, Id, Millis};
 
-/// Which device, and where it is.
+/// The device to check, and how to reach it.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The broker that the device uses.
+    /// Broker that the device uses.
     pub broker: String,
-    /// User name and password, where the broker asks for them.
+    /// User name and password, if the broker requires them.
     pub credentials: Option<(String, String)>,
-    /// Whom it trusts, where the broker speaks TLS.
+    /// TLS settings, if the broker uses TLS.
     pub dialer: Dialer,
-    /// The kitchen's name.
     pub kitchen: Id,
-    /// The device.
     pub device: DeviceId,
-    /// Ids of rules, or their beginnings (`R4`, `O`); empty: all of them.
+    /// Rule IDs or prefixes, such as `R4.2`, `R4` or `O`. If empty, all rules are checked.
     pub only: Vec<String>,
-    /// How long the device may take until it is heard first.
+    /// Maximum time to wait for the device's first message.
     pub patience_ms: Millis,
 }
 
-/// Why there is no report.
+/// Reason why no report could be produced.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The broker can't be reached, or the connection was lost.
-    #[error("the broker: {0}")]
+    #[error("can't use the broker: {0}")]
     Broker(#[from] mqtt::Error),
-    /// The device is not there, or says nothing that could be answered.
-    #[error("device {device} is not heard: expected {expected}; came: {came}")]
+    /// The device did not send the expected messages, or they were malformed.
+    #[error("can't test device {device}: expected {expected}; received: {came}")]
     Absent {
-        /// Which device.
         device: DeviceId,
-        /// What should have come.
+        /// Messages that were expected.
         expected: String,
-        /// What came.
+        /// Messages that were received.
         came: String,
     },
-    /// A controller is at work.
+    /// Another controller is active in the kitchen.
     #[error(
-        "another controller speaks in kitchen {kitchen}, under epoch {epoch}: use a kitchen of its own for the device"
+        "another controller is active in kitchen {kitchen}, with epoch {epoch}: choose a kitchen name that no other controller uses"
     )]
     Busy {
-        /// Where.
         kitchen: Id,
-        /// Under which epoch.
+        /// Epoch of that controller.
         epoch: Epoch,
     },
-    /// There is no such rule.
-    #[error("there is no rule {0:?}: see `brigade-conform --list`")]
+    /// The rule does not exist.
+    #[error("unknown rule {0:?}: see `brigade-conform --list`")]
     NoRule(String),
 }
 
-/// Why a check ended before its end.
+/// Reason why a check stopped early.
 #[derive(Debug)]
 enum Stop {
     /// The device broke the rule.
     Failed { expected: String, came: String },
-    /// It can't be tried.
+    /// The rule can't be tested on this device.
     Skipped(String),
-    /// Nothing can be tried any more.
+    /// The run can't continue.
     Broken(Error),
 }
 
@@ -97,7 +94,7 @@ impl From<Error> for Stop {
     }
 }
 
-/// The device must do this: what was expected, and what came.
+/// Fails the check if `is_so` is false. `otherwise` returns the expected and the actual behaviour.
 fn expect(is_so: bool, otherwise: impl FnOnce() -> (String, String)) -> Result<(), Stop> {
     if is_so {
         return Ok(());
@@ -106,18 +103,18 @@ fn expect(is_so: bool, otherwise: impl FnOnce() -> (String, String)) -> Result<(
     Err(Stop::Failed { expected, came })
 }
 
-/// This can't be tried on such a device.
+/// Skips the check for the given reason.
 fn skip<T>(why: impl Into<String>) -> Result<T, Stop> {
     Err(Stop::Skipped(why.into()))
 }
 
-/// All rules, and for those that nobody can check from outside the reason.
+/// Returns all rules, with a reason for each one that can't be checked from outside.
 pub fn list() -> Vec<(Rule, Option<&'static str>)> {
     let reason = |rule: &Rule| checks::NOT_CHECKABLE.iter().find(|(id, _)| *id == rule.id).map(|(_, why)| *why);
     rules().into_iter().map(|rule| (rule.clone(), reason(&rule))).collect()
 }
 
-/// Drives the device through its rules. Each finding is told as soon as there is one.
+/// Checks the device against the selected rules. Calls `tell` for each finding as soon as it is available.
 pub async fn run(options: Options, hands: Hands, mut tell: impl FnMut(&Finding)) -> Result<Report, Error> {
     let asked = asked(&options.only)?;
     let begun = clock::boottime_ms();
@@ -125,7 +122,7 @@ pub async fn run(options: Options, hands: Hands, mut tell: impl FnMut(&Finding))
     let mut findings = Vec::new();
     let checked: Vec<&Check> = checks::ALL.iter().filter(|check| asked.iter().any(|r| r.id == check.rule)).collect();
     for check in checked {
-        let rule = asked.iter().find(|rule| rule.id == check.rule).expect("it was found there just now");
+        let rule = asked.iter().find(|rule| rule.id == check.rule).expect("only checks of these rules were selected");
         let finding = try_rule(&mut bench, check, rule).await?;
         tell(&finding);
         findings.push(finding);
@@ -136,12 +133,12 @@ pub async fn run(options: Options, hands: Hands, mut tell: impl FnMut(&Finding))
         }
     }
     let report = report(&bench, in_order(findings, &asked), clock::boottime_ms() - begun);
-    let _ = bench.tidy().await;
+    let _ = bench.reset_device().await;
     bench.close().await;
     Ok(report)
 }
 
-/// Findings as the document has their rules, whatever the order in which they were made.
+/// Sorts findings into the order of the document.
 fn in_order(mut findings: Vec<Finding>, asked: &[Rule]) -> Vec<Finding> {
     findings.sort_by_key(|finding| asked.iter().position(|rule| rule.id == finding.rule));
     findings
@@ -159,10 +156,11 @@ fn asked(only: &[String]) -> Result<Vec<Rule>, Error> {
     Ok(all.into_iter().filter(|rule| only.is_empty() || only.iter().any(|name| is_named(rule, name))).collect())
 }
 
-/// How often a rule is tried while this machine is late.
+/// Maximum number of attempts to check a rule. A failed check is repeated only if timers on this machine were late.
 const TRIES: u32 = 6;
 
-/// Tries one rule on a device at rest. What fails while this machine itself is late is tried again: the fault may be here.
+/// Checks one rule on an idle device. If the check fails while timers on this machine are running late, it is repeated, because the delay
+/// may have caused the failure.
 async fn try_rule(bench: &mut Bench, check: &Check, rule: &Rule) -> Result<Finding, Error> {
     let begun = clock::boottime_ms();
     let mut tried = try_once(bench, check).await;
@@ -183,13 +181,13 @@ async fn try_rule(bench: &mut Bench, check: &Check, rule: &Rule) -> Result<Findi
 
 async fn try_once(bench: &mut Bench, check: &Check) -> Result<(), Stop> {
     bench.clear_trace();
-    match bench.tidy().await {
+    match bench.reset_device().await {
         Ok(()) => {
             bench.clear_trace();
             (check.run)(bench).await
         }
         Err(Stop::Failed { expected, came }) => {
-            skip(format!("the device did not come to rest before it: expected {expected}; came: {came}"))
+            skip(format!("the device could not be reset before this check: expected {expected}; received: {came}"))
         }
         Err(stop) => Err(stop),
     }
@@ -208,14 +206,15 @@ fn report(bench: &Bench, findings: Vec<Finding>, took_ms: u64) -> Report {
     }
 }
 
-/// Every rule of the document, in a check or among those that can't be checked, and nothing else.
+/// Checks that every rule in the document is listed exactly once, either as a check or as not checkable, and that no unknown rule is
+/// listed.
 pub fn coverage() -> Result<(), String> {
     let ids: BTreeSet<String> = rules().into_iter().map(|rule| rule.id).collect();
     let mut covered = BTreeSet::new();
     let names = checks::ALL.iter().map(|check| check.rule).chain(checks::NOT_CHECKABLE.iter().map(|(id, _)| *id));
     for name in names {
         if !covered.insert(name.to_owned()) {
-            return Err(format!("{name} is covered twice"));
+            return Err(format!("{name} is listed twice"));
         }
     }
     let missing: Vec<&String> = ids.difference(&covered).collect();
@@ -223,7 +222,7 @@ pub fn coverage() -> Result<(), String> {
     if missing.is_empty() && unknown.is_empty() {
         return Ok(());
     }
-    Err(format!("without a check: {missing:?}; not in docs/device-protocol.md: {unknown:?}"))
+    Err(format!("rules without a check: {missing:?}; unknown rules, not in docs/devices/protocol.md: {unknown:?}"))
 }
 
 #[cfg(test)]
@@ -231,16 +230,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_rule_of_the_document_has_a_check_or_a_reason_why_it_has_none() {
+    fn every_rule_is_checked_or_listed_as_not_checkable() {
         coverage().unwrap_or_else(|why| panic!("{why}"));
     }
 
     #[test]
-    fn rules_are_asked_for_by_their_ids_or_their_beginnings() {
+    fn rules_are_selected_by_id_or_prefix() {
         let ids = |only: &str| asked(&[only.to_owned()]).map(|rules| rules.len());
         assert_eq!(ids("R4.2").ok(), Some(1));
         assert!(ids("R4").is_ok_and(|count| count > 5));
-        assert_eq!(ids("R1").ok(), Some(4), "and R10 is another");
+        assert_eq!(ids("R1").ok(), Some(4), "R10 does not belong to R1");
         assert_eq!(ids("G").ok(), Some(2));
         assert!(ids("R99").is_err() && ids("x").is_err());
     }

@@ -1,4 +1,4 @@
-//! The command `brigade-conform`: the report as lines or as JSON.
+//! The command `brigade-conform`. It prints the report as text or JSON.
 
 use std::io::IsTerminal;
 use std::path::PathBuf;
@@ -12,58 +12,59 @@ use brigade_conform::{Error, Hand, Hands, Options, Report, list, run as drive};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{DeviceId, Id};
 
-/// The exit code for a broker or a device that is not there.
+/// Exit code if the broker or the device can't be reached.
 const UNREACHABLE: u8 = 3;
 
-/// Drive a device through every rule of the device protocol and say which it breaks
+/// Check a device against every rule of the device protocol
 #[derive(Parser)]
 #[command(
     version,
     max_term_width = 100,
-    after_help = "Exit codes: 0 no rule was broken, 1 some were, 2 wrong usage, 3 the broker or the device is not there.\n\
-    Use a broker and a kitchen's name of the device's own: this command plays the controller."
+    after_help = "Exit codes: 0 no rule broken, 1 rules broken or another controller active, 2 invalid arguments, \
+    3 broker or device unreachable.\n\
+    This command acts as the device's controller. Use the name of a kitchen in which no other controller is active."
 )]
 struct Args {
-    /// The device's id
+    /// Device ID
     #[arg(required_unless_present = "list")]
     device: Option<DeviceId>,
-    /// The broker that it uses
+    /// Broker that the device uses
     #[arg(long, value_name = "URL", default_value = "mqtt://127.0.0.1:1883")]
     broker: String,
-    /// Who signs the broker's certificate (PEM), for mqtts://; without it, whom this machine trusts
+    /// CA certificate (PEM) for mqtts:// [default: system trust store]
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
-    /// The kitchen's name
+    /// Kitchen name
     #[arg(long, default_value = "demo")]
     kitchen: Id,
-    /// User name at the broker; its password is read from BROKER_PASSWORD
+    /// MQTT user name; the password is read from BROKER_PASSWORD
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// Try these rules alone: R4.2, or R4 for all of them; repeatable
+    /// Check only the given rule (R4.2) or group of rules (R4); repeatable
     #[arg(long, value_name = "RULE", value_delimiter = ',')]
     only: Vec<String>,
-    /// A shell command that cuts the device's power and gives it back
+    /// Shell command that switches the device's power off and on again
     #[arg(long, value_name = "COMMAND")]
     power_cycle: Option<String>,
-    /// Command that exits with 0 if the machine stands still after a power cycle
+    /// Shell command that exits with 0 if the machine is standing still after a power cycle
     #[arg(long, value_name = "COMMAND")]
     still: Option<String>,
-    /// A shell command that puts something into an oven's first slot
+    /// Shell command that puts an object into the oven's first slot
     #[arg(long, value_name = "COMMAND", requires = "clear")]
     load: Option<String>,
-    /// A shell command that takes it out again
+    /// Shell command that empties the oven's first slot
     #[arg(long, value_name = "COMMAND", requires = "load")]
     clear: Option<String>,
-    /// It is one of `brigade device`: pizzas are put into its simulated world
+    /// Simulate loading and emptying the oven; works only with `brigade device`
     #[arg(long, conflicts_with = "load")]
     simulated: bool,
-    /// So many seconds until the device must be heard
+    /// Seconds to wait for the device's first message
     #[arg(long, value_name = "SECONDS", default_value_t = 15)]
     patience_s: u64,
-    /// Print one JSON object instead of lines
+    /// Print JSON instead of text
     #[arg(long)]
     json: bool,
-    /// List the rules, and those that nobody can check from outside
+    /// List all rules, and mark those that can't be checked from outside
     #[arg(long)]
     list: bool,
 }
@@ -100,10 +101,10 @@ async fn judge(args: &Args) -> Result<Report> {
     })
     .await?;
     match args.json {
-        true => println!("{}", serde_json::to_string_pretty(&report).expect("a report has text keys")),
+        true => println!("{}", serde_json::to_string_pretty(&report).expect("a report can be serialized as JSON")),
         false => {
-            let untold = report.findings.iter().filter(|finding| finding.is_not_checkable());
-            untold.for_each(|finding| print!("{}", finding.lines()));
+            let not_checkable = report.findings.iter().filter(|finding| finding.is_not_checkable());
+            not_checkable.for_each(|finding| print!("{}", finding.lines()));
             print!("\n{}", report.summary());
         }
     }
@@ -129,7 +130,8 @@ impl Args {
         let credentials = match &self.user {
             None => None,
             Some(user) => {
-                let password = std::env::var("BROKER_PASSWORD").context("--user needs BROKER_PASSWORD")?;
+                let password =
+                    std::env::var("BROKER_PASSWORD").context("--user requires the password in BROKER_PASSWORD")?;
                 Some((user.clone(), password))
             }
         };
@@ -138,13 +140,13 @@ impl Args {
             credentials,
             dialer: Dialer::towards([self.broker.as_str()], self.ca.as_deref())?,
             kitchen: self.kitchen.clone(),
-            device: self.device.clone().context("which device?")?,
+            device: self.device.clone().context("the device ID is missing")?,
             only: self.only.clone(),
             patience_ms: self.patience_s.saturating_mul(1_000),
         })
     }
 
-    /// Commands where they are given; a person where there is a terminal to ask on.
+    /// Returns how each manual step is performed: by the given command, in the simulation, or by a person at the terminal.
     fn hands(&self, options: &Options) -> Hands {
         let is_terminal = std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
         let hand = |command: &Option<String>| match command {

@@ -1,4 +1,4 @@
-//! What came of the rules: one finding each, as lines for people and as JSON for scripts.
+//! The report: one finding for each rule, as text for people or as JSON for scripts.
 
 use std::fmt::Write;
 
@@ -6,62 +6,54 @@ use serde::Serialize;
 
 use super::rules::Rule;
 
-/// What came of one rule.
+/// Result of checking one rule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "verdict", rename_all = "snake_case")]
 pub enum Verdict {
-    /// The device kept it.
+    /// The device follows the rule.
     Passed,
-    /// The device broke it.
+    /// The device breaks the rule.
     Failed {
-        /// What it should have done.
+        /// Expected behaviour.
         expected: String,
-        /// What it did.
+        /// Actual behaviour.
         came: String,
-        /// What was said and heard meanwhile, the latest last.
+        /// Messages sent and received during the check, in chronological order.
         trace: Vec<String>,
     },
-    /// It was not tried.
-    Skipped {
-        /// Why not.
-        reason: String,
-    },
-    /// Nobody can tell from outside.
-    NotCheckable {
-        /// Why not.
-        reason: String,
-    },
+    /// The rule was not tested.
+    Skipped { reason: String },
+    /// The rule can't be checked from outside.
+    NotCheckable { reason: String },
 }
 
-/// One rule and what came of it.
+/// One rule and its result.
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
-    /// The rule's id.
+    /// ID of the rule.
     pub rule: String,
-    /// Where it stands.
+    /// Link to the rule's section in the document.
     pub section: String,
-    /// What it says.
+    /// Text of the rule.
     pub says: String,
-    /// What came of it.
     #[serde(flatten)]
     pub verdict: Verdict,
-    /// How long it took.
+    /// Duration of the check.
     pub took_ms: u64,
 }
 
 impl Finding {
-    /// What came of this rule.
     pub fn new(rule: &Rule, verdict: Verdict, took_ms: u64) -> Self {
         let Rule { id, section, says } = rule.clone();
-        Self { rule: id, section: format!("docs/device-protocol.md#{section}"), says, verdict, took_ms }
+        Self { rule: id, section: format!("docs/devices/protocol.md#{section}"), says, verdict, took_ms }
     }
 
-    /// True if nobody can tell from outside.
+    /// True if the rule can't be checked from outside.
     pub fn is_not_checkable(&self) -> bool {
         matches!(self.verdict, Verdict::NotCheckable { .. })
     }
 
-    /// For people: one line, and with a failure what was expected, came and was said.
+    /// Returns the finding as text: the rule and its result. For a failure, the expected and actual behaviour and the trace follow.
     pub fn lines(&self) -> String {
         let word = match &self.verdict {
             Verdict::Passed => "passed",
@@ -76,7 +68,7 @@ impl Finding {
             Verdict::Failed { expected, came, trace } => {
                 indent(&mut text, "see", &self.section);
                 indent(&mut text, "expected", expected);
-                indent(&mut text, "came", came);
+                indent(&mut text, "observed", came);
                 trace.iter().for_each(|line| indent(&mut text, "", line));
             }
         }
@@ -91,44 +83,42 @@ fn indent(text: &mut String, name: &str, value: &str) {
 /// All findings about one device.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// The device.
     pub device: String,
-    /// Its kind.
     pub kind: String,
-    /// Its maker and type.
+    /// Manufacturer and model.
     pub model: Option<String>,
-    /// Its firmware.
+    /// Firmware version.
     pub firmware: String,
-    /// One for each rule that was asked for.
+    /// One finding for each selected rule.
     pub findings: Vec<Finding>,
-    /// How long all of it took.
+    /// Duration of the whole run.
     pub took_ms: u64,
 }
 
 impl Report {
-    /// The ids of the rules that the device broke.
+    /// Returns the IDs of the rules that the device breaks.
     pub fn failed(&self) -> Vec<&str> {
         let is_failed = |finding: &&Finding| matches!(finding.verdict, Verdict::Failed { .. });
         self.findings.iter().filter(is_failed).map(|finding| finding.rule.as_str()).collect()
     }
 
-    /// The ids of the rules that were not tried.
+    /// Returns the IDs of the rules that were not tested.
     pub fn skipped(&self) -> Vec<&str> {
         let is_skipped = |finding: &&Finding| matches!(finding.verdict, Verdict::Skipped { .. });
         self.findings.iter().filter(is_skipped).map(|finding| finding.rule.as_str()).collect()
     }
 
-    /// How many rules the device kept.
+    /// Returns the number of rules that the device follows.
     pub fn passed(&self) -> usize {
         self.findings.iter().filter(|finding| finding.verdict == Verdict::Passed).count()
     }
 
-    /// The last line for people.
+    /// Returns a human-readable summary.
     pub fn summary(&self) -> String {
         let (failed, skipped) = (self.failed(), self.skipped());
         let conforms = match (failed.is_empty(), skipped.is_empty()) {
             (false, _) => format!("does not conform: {}", failed.join(" ")),
-            (true, false) => "broke no rule that was tried".to_owned(),
+            (true, false) => "follows all rules that were tested".to_owned(),
             (true, true) => "conforms".to_owned(),
         };
         let not_checkable = self.findings.len() - self.passed() - failed.len() - skipped.len();

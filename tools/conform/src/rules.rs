@@ -1,26 +1,25 @@
-//! The rules that a device is held to, read from docs/device-protocol.md itself: what a report quotes is what the contract says.
+//! The rules for devices, read from docs/devices/protocol.md itself, so that a report quotes the exact text.
 //!
-//! A rule begins with its id in code marks (`R4.2`) and ends before the next id, or with its paragraph.
+//! A rule begins with its ID in backticks (`R4.2`). It ends before the next ID or at the end of its paragraph.
 
-/// The contract as this program was built with it.
-const CONTRACT: &str = include_str!("../../../docs/device-protocol.md");
+/// Text of the document, embedded when this program is built.
+const PROTOCOL: &str = include_str!("../../../docs/devices/protocol.md");
 
-/// One rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rule {
-    /// Its id: `R4.2`.
+    /// ID, such as `R4.2`.
     pub id: String,
-    /// The heading that it stands under, as a link of docs/device-protocol.md names it.
+    /// Anchor of its section in docs/devices/protocol.md.
     pub section: String,
-    /// What it says.
+    /// Text of the rule.
     pub says: String,
 }
 
-/// All rules, in the order of the document.
+/// Returns all rules, in the order of the document.
 pub fn rules() -> Vec<Rule> {
     let mut rules: Vec<Rule> = Vec::new();
     let (mut section, mut is_open, mut is_code) = (String::new(), false, false);
-    for line in CONTRACT.lines() {
+    for line in PROTOCOL.lines() {
         is_code ^= line.starts_with("```");
         if let Some(heading) = line.trim_start_matches('#').strip_prefix(' ').filter(|_| line.starts_with('#')) {
             section = anchor(heading);
@@ -41,7 +40,7 @@ pub fn rules() -> Vec<Rule> {
     rules
 }
 
-/// Adds what a line says to the rule that is open, and opens those that begin in it.
+/// Adds a line of text to the current rule, and starts a new rule at each rule ID.
 fn read_line(line: &str, section: &str, is_open: &mut bool, rules: &mut Vec<Rule>) {
     let mut rest = line;
     while let Some((before, id, after)) = id_in(rest) {
@@ -59,7 +58,8 @@ fn continue_rule(text: &str, is_open: bool, rules: &mut [Rule]) {
     }
 }
 
-/// The first id of a line, with what stands before and behind it. The introduction names one as an example: ids stand before a sentence.
+/// Finds the first rule ID in a line, and returns it with the text before and after it. A rule ID is followed by a space, which
+/// distinguishes it from the example in the introduction.
 fn id_in(line: &str) -> Option<(&str, &str, &str)> {
     line.match_indices('`').find_map(|(at, _)| {
         let (id, after) = line[at + 1..].split_once('`')?;
@@ -76,7 +76,7 @@ fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit())
 }
 
-/// A heading as links name it.
+/// Converts a heading to its link anchor.
 fn anchor(heading: &str) -> String {
     let kept = heading.chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
     kept.collect::<String>().to_lowercase().replace(' ', "-")
@@ -87,26 +87,26 @@ mod tests {
     use super::*;
 
     fn rule(id: &str) -> Rule {
-        rules().into_iter().find(|rule| rule.id == id).unwrap_or_else(|| panic!("there is no {id}"))
+        rules().into_iter().find(|rule| rule.id == id).unwrap_or_else(|| panic!("there is no rule {id}"))
     }
 
     #[test]
-    fn a_rule_is_what_stands_between_its_id_and_the_next() {
-        assert_eq!(rule("R2.7").says, "Order between ids means nothing.");
+    fn rule_text_ends_before_the_next_id() {
+        assert_eq!(rule("R2.7").says, "The order of instruction IDs has no meaning.");
         let sent = "A lease lasts until `l_ms` has passed, on your monotonic clock, since you sent the heartbeat that it answers.";
         assert_eq!(rule("R4.2").says, sent);
         assert_eq!(rule("R10.1").says, "`ALWAYS`: stop safely, then CANCELLED.");
         assert_eq!(rule("M5").says, "Facts have the required fields, within the bounds of this table.");
         assert_eq!(rule("R4.2").section, "what-a-device-does-all-of-it");
-        assert_eq!(rule("G2").says, "After a reboot, something is `null`.");
+        assert_eq!(rule("G2").says, "After a reboot, a robot reports an object in its gripper as `null`.");
     }
 
     #[test]
-    fn no_id_stands_twice_and_every_rule_says_something() {
+    fn every_rule_has_unique_id_and_text() {
         let rules = rules();
         for (n, rule) in rules.iter().enumerate() {
             assert!(rule.says.len() > 8 && rule.says.ends_with(['.', ')']), "{rule:?}");
-            assert!(rules[..n].iter().all(|other| other.id != rule.id), "{} stands twice", rule.id);
+            assert!(rules[..n].iter().all(|other| other.id != rule.id), "{} is listed twice", rule.id);
         }
         assert!(rules.len() > 70, "{}", rules.len());
     }

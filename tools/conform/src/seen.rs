@@ -1,21 +1,21 @@
-//! What was heard of the device until now.
+//! Messages received from the device so far.
 
 use brigade_net::clock;
 use brigade_protocol::{
     Attempt, CommandResult, Conn, ConnState, Epoch, Facts, Heartbeat, InstructionId, Message, Millis, State, TaskState,
 };
 
-/// Heartbeats that are kept.
+/// Maximum number of heartbeats that are kept.
 const BEATS_MAX: usize = 256;
 
-/// A heartbeat and when it came.
+/// A heartbeat and the time of its arrival.
 #[derive(Clone, Debug)]
 pub(super) struct Beat {
     pub(super) at: Millis,
     pub(super) heartbeat: Heartbeat,
 }
 
-/// What was heard of the device. Live is what was not delivered as retained.
+/// Messages received from the device. A message is live if it was not delivered as retained.
 #[derive(Debug, Default)]
 pub(super) struct Seen {
     pub(super) facts: Option<Facts>,
@@ -23,13 +23,13 @@ pub(super) struct Seen {
     pub(super) state: Option<State>,
     pub(super) states_live: u64,
     pub(super) conn: Option<Conn>,
-    /// Live words on its connection, in order.
+    /// Live `conn` messages, in order.
     pub(super) conns: Vec<Conn>,
-    pub(super) beats: Vec<Beat>,
+    pub(super) heartbeats: Vec<Beat>,
 }
 
 impl Seen {
-    pub(super) fn take(&mut self, message: Message, is_retained: bool) {
+    pub(super) fn record(&mut self, message: Message, is_retained: bool) {
         match message {
             Message::Conn(conn) => {
                 self.conns.extend((!is_retained).then(|| conn.clone()));
@@ -44,9 +44,9 @@ impl Seen {
                 self.state = Some(state);
             }
             Message::Heartbeat(heartbeat) if !is_retained => {
-                self.beats.push(Beat { at: clock::boottime_ms(), heartbeat });
-                if self.beats.len() > BEATS_MAX {
-                    self.beats.remove(0);
+                self.heartbeats.push(Beat { at: clock::boottime_ms(), heartbeat });
+                if self.heartbeats.len() > BEATS_MAX {
+                    self.heartbeats.remove(0);
                 }
             }
             Message::Heartbeat(_)
@@ -58,14 +58,14 @@ impl Seen {
         }
     }
 
-    /// The boot that speaks now: that of the latest heartbeat, which is never old.
+    /// Returns the current boot ID. It is taken from the latest heartbeat, because heartbeats are never retained.
     pub(super) fn boot(&self) -> u64 {
-        self.beats.last().map_or(0, |beat| beat.heartbeat.boot)
+        self.heartbeats.last().map_or(0, |beat| beat.heartbeat.boot)
     }
 
-    /// Number of the latest heartbeat.
+    /// Returns the sequence number of the latest heartbeat.
     pub(super) fn seq(&self) -> u64 {
-        self.beats.last().map_or(0, |beat| beat.heartbeat.seq)
+        self.heartbeats.last().map_or(0, |beat| beat.heartbeat.seq)
     }
 
     pub(super) fn is_online(&self) -> bool {
@@ -80,7 +80,7 @@ impl Seen {
         self.state.as_ref()?.tasks.iter().find(|line| line.attempt == *attempt).map(|line| line.st)
     }
 
-    /// Some if the task is in this state.
+    /// Returns Some if the task is in the given state.
     pub(super) fn task_is(&self, attempt: &Attempt, st: TaskState) -> Option<()> {
         (self.task(attempt) == Some(st)).then_some(())
     }
@@ -89,9 +89,9 @@ impl Seen {
         (self.state.as_ref()?.fence.epoch == epoch).then_some(())
     }
 
-    /// What failures show of it.
+    /// Returns a summary for failure messages.
     pub(super) fn summary(&self) -> String {
-        let Some(state) = &self.state else { return "nothing".to_owned() };
+        let Some(state) = &self.state else { return "no state".to_owned() };
         let task = |line: &brigade_protocol::TaskLine| format!("{} {:?} {}", line.attempt.id, line.st, line.code);
         let tasks: Vec<String> = state.tasks.iter().map(task).collect();
         let conn = self.conn.as_ref().map_or("no conn".to_owned(), |conn| format!("{:?} n={}", conn.st, conn.n));

@@ -1,4 +1,4 @@
-//! What is looked at in everything that a device says, whatever is tried meanwhile: forms, `rev`, the way of tasks.
+//! Checks the format, the `rev` and the order of task states in every message from the device, whichever rule is being tested.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,68 +7,68 @@ use brigade_protocol::{
     Attempt, Condition, Conn, ConnState, Error, Facts, Heartbeat, Leaf, Message, Millis, State, TaskState,
 };
 
-/// Usual and greatest duration of an action, and thereby of `orphan_ms`, that facts may name: four hours.
+/// Maximum `typ_ms` and `max_ms` that a device may declare for an action: four hours.
 const ACTION_MS_MAX: Millis = 4 * 3_600_000;
-/// The greatest `orphan_ms`.
+/// Maximum `orphan_ms` that a device may declare.
 const ORPHAN_MS_MAX: Millis = 600_000;
-/// Heartbeat intervals that facts may name.
+/// Heartbeat intervals that a device may declare.
 const HEARTBEAT_MS: std::ops::RangeInclusive<Millis> = 20..=60_000;
 
-/// What was seen of it, and the first violation of each rule.
+/// The latest messages, and the first violation of each rule.
 #[derive(Debug, Default)]
 pub(super) struct Watch {
     last: Option<State>,
     conn: Option<Conn>,
     beat: Option<Heartbeat>,
     acknowledged: BTreeSet<Attempt>,
-    /// States may have been lost since the last one: the connection was.
+    /// True if the connection has been lost since the last state, so that some states may be missing.
     is_gap: bool,
     violations: BTreeMap<&'static str, (String, String)>,
 }
 
 impl Watch {
-    /// What was seen against this rule, as expected and came.
+    /// Returns the expected and the actual behaviour if this rule has been violated.
     pub(super) fn violation(&self, rule: &str) -> Option<&(String, String)> {
         self.violations.get(rule)
     }
 
-    /// All that was seen, a text each.
+    /// Returns all violations as text.
     pub(super) fn all(&self) -> impl Iterator<Item = String> {
-        self.violations.iter().map(|(rule, (expected, came))| format!("{rule}: expected {expected}, came {came}"))
+        self.violations.iter().map(|(rule, (expected, came))| format!("{rule}: expected {expected}, received {came}"))
     }
 
-    /// The bench acknowledges this attempt: it may go.
+    /// Records that the bench has acknowledged an attempt. The device may then remove it from its tasks.
     pub(super) fn acknowledged(&mut self, attempt: &Attempt) {
         self.acknowledged.insert(attempt.clone());
     }
 
-    /// Looks at a message of the device.
-    pub(super) fn look(&mut self, leaf: Leaf, message: &mqtt::Message, decoded: &Result<Message, Error>) {
+    /// Checks a message from the device.
+    pub(super) fn check_message(&mut self, leaf: Leaf, message: &mqtt::Message, decoded: &Result<Message, Error>) {
         if !message.is_retained() {
             let (qos, shown) = (u8::from(message.wants_ack()), String::from_utf8_lossy(message.payload()));
-            self.hold(qos == leaf.qos(), "T2", || {
+            self.check_rule(qos == leaf.qos(), "T2", || {
                 (format!("{leaf} with QoS {}", leaf.qos()), format!("QoS {qos}: {shown}"))
             });
         } else if !leaf.retain() {
-            self.hold(false, "T2", || (format!("{leaf} not retained"), "it was retained".to_owned()));
+            self.check_rule(false, "T2", || (format!("{leaf} not retained"), "it was retained".to_owned()));
         }
         match decoded {
-            Err(error) => self.misformed(leaf, error),
-            Ok(Message::State(state)) if !message.is_retained() => self.look_at_state(state),
-            Ok(Message::Facts(facts)) => self.look_at_facts(facts),
-            Ok(Message::Conn(conn)) if !message.is_retained() => self.look_at_conn(conn),
-            Ok(Message::Heartbeat(beat)) => self.look_at_beat(beat),
+            Err(error) => self.record_malformed(leaf, error),
+            Ok(Message::State(state)) if !message.is_retained() => self.check_state(state),
+            Ok(Message::Facts(facts)) => self.check_facts(facts),
+            Ok(Message::Conn(conn)) if !message.is_retained() => self.check_conn(conn),
+            Ok(Message::Heartbeat(beat)) => self.check_heartbeat(beat),
             Ok(_) => {}
         }
     }
 
-    fn hold(&mut self, is_kept: bool, rule: &'static str, violation: impl FnOnce() -> (String, String)) {
+    fn check_rule(&mut self, is_kept: bool, rule: &'static str, violation: impl FnOnce() -> (String, String)) {
         if !is_kept && !self.violations.contains_key(rule) {
             self.violations.insert(rule, violation());
         }
     }
 
-    fn misformed(&mut self, leaf: Leaf, error: &Error) {
+    fn record_malformed(&mut self, leaf: Leaf, error: &Error) {
         let of_form = match leaf {
             Leaf::Conn => "M1",
             Leaf::Facts => "M5",
@@ -82,41 +82,41 @@ impl Watch {
             Error::Form { why, .. } if why.contains("`v`") => "C8",
             Error::Form { .. } => of_form,
         };
-        self.hold(false, rule, || (format!("{leaf} in its form"), error.to_string()));
+        self.check_rule(false, rule, || (format!("a valid {leaf} message"), error.to_string()));
     }
 
-    fn look_at_facts(&mut self, facts: &Facts) {
+    fn check_facts(&mut self, facts: &Facts) {
         let of_actions = facts.actions.iter().all(|a| a.typ_ms <= ACTION_MS_MAX && a.max_ms <= ACTION_MS_MAX);
         let is_fine = facts.proto == brigade_protocol::VERSION
             && HEARTBEAT_MS.contains(&facts.hb_ms)
             && facts.orphan_ms <= ORPHAN_MS_MAX
             && !facts.lanes.is_empty()
             && of_actions;
-        self.hold(is_fine, "M5", || ("facts within their bounds".to_owned(), format!("{facts:?}")));
+        self.check_rule(is_fine, "M5", || ("facts within their bounds".to_owned(), format!("{facts:?}")));
     }
 
-    fn look_at_conn(&mut self, conn: &Conn) {
+    fn check_conn(&mut self, conn: &Conn) {
         self.is_gap = true;
-        // A will may come late, after the birth of the next connection; what is wrong with it is M4.
+        // A will may arrive after the birth message of the next connection. M4 checks its content.
         if conn.st != ConnState::Online {
             return;
         }
         let before = self.conn.replace(conn.clone()).filter(|before| before.boot == conn.boot);
         let of_birth = before.map_or(0, |before| before.n);
         let is_fine = conn.n >= of_birth.max(1);
-        self.hold(is_fine, "M2", || (format!("n of at least {}", of_birth.max(1)), format!("{}", conn.n)));
+        self.check_rule(is_fine, "M2", || (format!("n of at least {}", of_birth.max(1)), format!("{}", conn.n)));
     }
 
-    fn look_at_beat(&mut self, beat: &Heartbeat) {
+    fn check_heartbeat(&mut self, beat: &Heartbeat) {
         if let Some(before) = self.beat.replace(beat.clone()).filter(|before| before.boot == beat.boot) {
             let is_next = beat.seq > before.seq;
-            self.hold(is_next, "M11", || (format!("s above {}", before.seq), beat.seq.to_string()));
+            self.check_rule(is_next, "M11", || (format!("s above {}", before.seq), beat.seq.to_string()));
             let is_later = beat.up_ms >= before.up_ms;
-            self.hold(is_later, "M13", || (format!("up of at least {}", before.up_ms), beat.up_ms.to_string()));
+            self.check_rule(is_later, "M13", || (format!("up of at least {}", before.up_ms), beat.up_ms.to_string()));
         }
     }
 
-    fn look_at_state(&mut self, state: &State) {
+    fn check_state(&mut self, state: &State) {
         let is_gap = std::mem::take(&mut self.is_gap);
         let runs = state.tasks.iter().any(|line| line.st == TaskState::Running);
         let is_fine = match state.cond {
@@ -124,34 +124,36 @@ impl Watch {
             Condition::Idle => !runs,
             Condition::Held | Condition::Suspended | Condition::Stopped | Condition::Aborted => true,
         };
-        self.hold(is_fine, "M8", || ("EXECUTE just while a task runs".to_owned(), shown(state)));
+        self.check_rule(is_fine, "M8", || ("EXECUTE if and only if a task is running".to_owned(), shown(state)));
         let mut lanes: Vec<_> = state.holds.iter().map(|hold| hold.lane).collect();
         lanes.dedup();
-        self.hold(lanes.len() == state.holds.len(), "M8", || ("one line for each lane".to_owned(), shown(state)));
+        self.check_rule(lanes.len() == state.holds.len(), "M8", || {
+            ("at most one entry for each lane in holds".to_owned(), shown(state))
+        });
         let is_step = state.tasks.iter().all(|line| line.pct.is_none_or(|pct| pct % 10 == 0 && pct <= 100));
-        self.hold(is_step, "M10", || ("pct in steps of 10".to_owned(), shown(state)));
+        self.check_rule(is_step, "M10", || ("pct in steps of 10".to_owned(), shown(state)));
         if let Some(before) = self.last.replace(state.clone()).filter(|before| before.boot == state.boot) {
-            self.look_at_change(&before, state, is_gap);
+            self.check_state_change(&before, state, is_gap);
         }
     }
 
-    fn look_at_change(&mut self, before: &State, state: &State, is_gap: bool) {
+    fn check_state_change(&mut self, before: &State, state: &State, is_gap: bool) {
         let is_same = state.rev == before.rev;
-        self.hold(!is_same || state == before, "M7", || {
+        self.check_rule(!is_same || state == before, "M7", || {
             (format!("the state of rev {} unchanged: {}", before.rev, shown(before)), shown(state))
         });
         let is_next = is_same || state.rev == before.rev + 1 || is_gap && state.rev > before.rev;
-        self.hold(is_next, "M7", || {
+        self.check_rule(is_next, "M7", || {
             (format!("rev {} or {}", before.rev, before.rev + 1), format!("rev {}", state.rev))
         });
         for was in &before.tasks {
             match state.tasks.iter().find(|line| line.attempt == was.attempt) {
-                Some(is) => self.hold(is_forward(was.st, is.st), "R6.1", || {
-                    (format!("{} to go forward from {:?}", was.attempt.id, was.st), format!("{:?}", is.st))
+                Some(is) => self.check_rule(is_forward(was.st, is.st), "R6.1", || {
+                    (format!("{} to move forward from {:?}", was.attempt.id, was.st), format!("{:?}", is.st))
                 }),
                 None => {
                     let is_kept = self.acknowledged.contains(&was.attempt);
-                    self.hold(is_kept, "R7.1", || {
+                    self.check_rule(is_kept, "R7.1", || {
                         (format!("{} in tasks until it is acknowledged", was.attempt.id), shown(state))
                     });
                 }
@@ -160,7 +162,8 @@ impl Watch {
     }
 }
 
-/// Rule 6. What happened between two reports is not seen: a short task may be over in the next one.
+/// True if rule 6 allows this change. The states between two reports are not visible, so a short task may appear to go directly from
+/// waiting to ended.
 fn is_forward(from: TaskState, to: TaskState) -> bool {
     match from {
         TaskState::Waiting => true,

@@ -1,4 +1,4 @@
-//! What each kind of device can be told to do without a kitchen around it, and how it comes to rest again.
+//! Tasks that each kind of device can run without a kitchen, and functions that reset the device.
 
 use super::bench::Bench;
 use super::hands::HAND_MS;
@@ -9,11 +9,11 @@ use brigade_protocol::{
     Params, Setting, TaskStart, TaskState, ZoneOp,
 };
 
-/// How long a task may wait for its start, unless a check says otherwise.
+/// Time within which a task must start, unless a check sets another time.
 const START_WITHIN_MS: Millis = 600_000;
-/// How long a task runs that is to be seen running.
+/// Duration of a task that must be observed while it is running.
 pub(super) const LONG_MS: Millis = 1_500;
-/// How long one that is to be over soon.
+/// Duration of a task that should end soon.
 pub(super) const SHORT_MS: Millis = 60;
 
 impl Bench {
@@ -29,7 +29,7 @@ impl Bench {
         self.facts().lanes.first().copied().unwrap_or(0)
     }
 
-    /// What this kind can start with nothing around it. A gripper that is empty can be emptied.
+    /// Returns an action that this kind of device can run on its own. `discard` also works with an empty gripper.
     pub(super) fn action(&self) -> Action {
         let offers = |action| self.facts().action(action).is_some();
         match self.kind() {
@@ -40,15 +40,14 @@ impl Bench {
         }
     }
 
-    /// A new task of this kind's first action. An oven's waits until its slot is loaded.
+    /// Creates a task for the default action. An oven's task waits until its slot is loaded.
     pub(super) fn task(&mut self, ms: Millis) -> TaskStart {
         self.task_of(self.action(), ms)
     }
 
-    /// A new task.
     pub(super) fn task_of(&mut self, action: Action, ms: Millis) -> TaskStart {
         let n = self.next_idx();
-        let word = |text: String| text.parse::<Id>().expect("letters and digits are an id");
+        let word = |text: String| text.parse::<Id>().expect("letters and digits are a valid ID");
         let after = (action == Action::Bake).then(|| After::loaded(self.lane()));
         let bake = action == Action::Bake;
         let inspect = action == Action::Inspect;
@@ -72,135 +71,139 @@ impl Bench {
         }
     }
 
-    /// A new task that falls due so long after its acceptance.
+    /// Creates a task that becomes due `delay_ms` after its acceptance.
     pub(super) fn task_after(&mut self, delay_ms: Millis, ms: Millis) -> TaskStart {
         TaskStart { after: Some(After::Delay { ms: delay_ms }), ..self.task(ms) }
     }
 
-    /// Instructs a task, which must be accepted.
+    /// Sends a task, and fails if it is not accepted.
     pub(super) async fn accept(&mut self, task: &TaskStart) -> Result<InstructionId, Stop> {
         let id = self.instruct(Op::TaskStart(task.clone()));
         self.expect_result(id, CommandResult::Done).await?;
         Ok(id)
     }
 
-    /// What this kind waits for before it starts, other than a lease, comes to pass.
+    /// Makes a waiting task due. If the device is an oven, this loads its slot. Other devices wait only for a lease.
     pub(super) async fn make_due(&mut self) -> Result<(), Stop> {
         if !self.is_oven() {
             return Ok(());
         }
         self.by_hand(|hands| &mut hands.load, "load").await?;
-        let expected = "holds to say that something lies in the slot";
-        self.until(expected, HAND_MS, |seen| (!seen.state.as_ref()?.holds.is_empty()).then_some(())).await
+        let expected = "the object in holds after the slot was loaded";
+        self.wait_for(expected, HAND_MS, |seen| (!seen.state.as_ref()?.holds.is_empty()).then_some(())).await
     }
 
-    /// Ovens are loaded by hand: without one they start nothing.
-    pub(super) fn needs_hand(&self) -> Result<(), Stop> {
+    /// Skips the check if the device is an oven that can't be loaded, because such an oven starts no tasks.
+    pub(super) fn require_loading(&self) -> Result<(), Stop> {
         let is_missing =
             matches!(self.hands.load, super::Hand::Missing) || matches!(self.hands.clear, super::Hand::Missing);
         if self.is_oven() && is_missing {
             return skip(
-                "an oven starts nothing until a hand loads it: give --load and --clear, or --simulated, or run it on a terminal",
+                "an oven starts no task until its slot is loaded: pass --load and --clear, or --simulated, or use a terminal",
             );
         }
         Ok(())
     }
 
-    /// The same where a person's hand would be too slow.
-    pub(super) fn needs_quick_hand(&self) -> Result<(), Stop> {
-        self.needs_hand()?;
+    /// Like `require_loading`, but also skips the check if only a person can load the oven, because that would take too long.
+    pub(super) fn require_quick_loading(&self) -> Result<(), Stop> {
+        self.require_loading()?;
         if self.is_oven() && !self.hands.load.is_quick() {
-            return skip("milliseconds count: give --load COMMAND");
+            return skip("a person is too slow for this check: pass --load COMMAND");
         }
         Ok(())
     }
 
-    /// A task that runs.
-    pub(super) async fn running(&mut self, ms: Millis) -> Result<(TaskStart, InstructionId), Stop> {
+    /// Starts a task, and waits until it is running.
+    pub(super) async fn start_task(&mut self, ms: Millis) -> Result<(TaskStart, InstructionId), Stop> {
         let task = self.task(ms);
-        let id = self.run_it(&task).await?;
+        let id = self.run_task(&task).await?;
         Ok((task, id))
     }
 
-    /// Accepted, due, named by a lease, and begun.
-    pub(super) async fn run_it(&mut self, task: &TaskStart) -> Result<InstructionId, Stop> {
-        self.needs_hand()?;
+    /// Sends a task, makes it due, lists it in leases, and waits until it has started.
+    pub(super) async fn run_task(&mut self, task: &TaskStart) -> Result<InstructionId, Stop> {
+        self.require_loading()?;
         let id = self.accept(task).await?;
         self.make_due().await?;
-        self.open(id);
-        self.begun(&task.attempt).await?;
+        self.allow_start(id);
+        self.wait_for_start(&task.attempt).await?;
         Ok(id)
     }
 
-    /// Waits until this attempt has begun. A short one may be over already.
-    pub(super) async fn begun(&mut self, attempt: &Attempt) -> Result<(), Stop> {
+    /// Waits until an attempt has started. A short task may already have ended.
+    pub(super) async fn wait_for_start(&mut self, attempt: &Attempt) -> Result<(), Stop> {
         let expected = format!("{} to start", attempt.id);
         let limit_ms = self.limit_ms();
-        let st =
-            self.until(&expected, limit_ms, |seen| seen.task(attempt).filter(|st| *st != TaskState::Waiting)).await?;
+        let st = self
+            .wait_for(&expected, limit_ms, |seen| seen.task(attempt).filter(|st| *st != TaskState::Waiting))
+            .await?;
         let has_begun = !matches!(st, TaskState::Expired | TaskState::Cancelled);
         expect(has_begun, || (expected, format!("{st:?}")))
     }
 
-    /// Waits until this attempt is over: how it ended.
-    pub(super) async fn over(&mut self, attempt: &Attempt) -> Result<TaskState, Stop> {
+    /// Waits until an attempt has ended, and returns its final state.
+    pub(super) async fn wait_for_end(&mut self, attempt: &Attempt) -> Result<TaskState, Stop> {
         let expected = format!("{} to end", attempt.id);
         let limit_ms = self.end_limit_ms();
-        self.until(&expected, limit_ms, |seen| seen.task(attempt).filter(|st| st.is_over())).await
+        self.wait_for(&expected, limit_ms, |seen| seen.task(attempt).filter(|st| st.is_over())).await
     }
 
-    /// How long a task may take to its end: what its watchdog allows.
+    /// Returns the maximum time until a task ends. This includes its watchdog limit.
     fn end_limit_ms(&self) -> Millis {
         let max_ms = self.facts().action(self.action()).map_or(0, |action| action.max_ms);
         max_ms + self.limit_ms()
     }
 
-    /// Watches that this attempt does not begin.
-    pub(super) async fn stays(&mut self, attempt: &Attempt, why: &str) -> Result<(), Stop> {
-        self.pass(self.quiet_ms()).await?;
-        self.fresh().await?;
+    /// Checks that an attempt does not start.
+    pub(super) async fn expect_waiting(&mut self, attempt: &Attempt, why: &str) -> Result<(), Stop> {
+        self.run_for(self.quiet_ms()).await?;
+        self.fresh_state().await?;
         let st = self.seen.task(attempt);
         expect(st == Some(TaskState::Waiting), || {
-            (format!("{} to wait: {why}", attempt.id), st.map_or("no such task".to_owned(), |st| format!("{st:?}")))
+            (
+                format!("{} to stay WAITING, because {why}", attempt.id),
+                st.map_or("no such task".to_owned(), |st| format!("{st:?}")),
+            )
         })
     }
 
-    /// Watches that this attempt is not executed: neither shown as begun nor as over.
-    pub(super) async fn never_runs(&mut self, attempt: &Attempt, why: &str) -> Result<(), Stop> {
-        self.pass(self.quiet_ms()).await?;
-        self.fresh().await?;
+    /// Checks that an attempt is never executed.
+    pub(super) async fn expect_not_run(&mut self, attempt: &Attempt, why: &str) -> Result<(), Stop> {
+        self.run_for(self.quiet_ms()).await?;
+        self.fresh_state().await?;
         let st = self.seen.task(attempt);
         let is_idle = matches!(st, None | Some(TaskState::Cancelled | TaskState::Expired));
-        expect(is_idle, || (format!("{} never to run: {why}", attempt.id), format!("{st:?}")))
+        expect(is_idle, || (format!("{} not to run, because {why}", attempt.id), format!("{st:?}")))
     }
 
-    /// Acknowledges an attempt, and waits until the device has let go of it.
+    /// Acknowledges an attempt, and waits until the device has removed it from its tasks.
     pub(super) async fn acknowledge(&mut self, attempt: &Attempt) -> Result<(), Stop> {
         self.instruct(Op::Ack(attempt.clone()));
-        let expected = format!("{} to go, as it is acknowledged", attempt.id);
-        self.until(&expected, self.limit_ms(), |seen| seen.task(attempt).is_none().then_some(())).await
+        let expected = format!("{} to be removed from tasks after its ack", attempt.id);
+        self.wait_for(&expected, self.limit_ms(), |seen| seen.task(attempt).is_none().then_some(())).await
     }
 
-    // Rest
+    // Reset
 
-    /// Brings the device to rest: on line, not held, without tasks, empty, with its own settings.
-    pub(super) async fn tidy(&mut self) -> Result<(), Stop> {
+    /// Waits until the device is online. Then ends all holds, removes all tasks and the pizza, and restores the original settings.
+    pub(super) async fn reset_device(&mut self) -> Result<(), Stop> {
         self.answers = super::bench::Answers::default();
         let limit_ms = self.limit_ms().max(HAND_MS);
-        self.until("the device to be on line", limit_ms, |seen| seen.is_online().then_some(())).await?;
+        self.wait_for("the device to be online", limit_ms, |seen| seen.is_online().then_some(())).await?;
         let lease = self.lease_of_latest(&[]);
         self.lease(lease);
-        if self.fresh().await?.cond == Condition::Held {
+        if self.fresh_state().await?.cond == Condition::Held {
             self.instruct(Op::Resume);
             let idx = self.next_idx();
-            self.say_all(ZoneOp::Resume, idx, None);
+            self.send_all_cmd(ZoneOp::Resume, idx, None);
         }
         self.end_tasks().await?;
         self.empty().await?;
         self.restore_settings().await
     }
 
-    /// Cancels what can be cancelled, waits for the rest, and acknowledges all of it.
+    /// Cancels all tasks that can be cancelled, waits for the others to end, and acknowledges all of them.
     async fn end_tasks(&mut self) -> Result<(), Stop> {
         let deadline = clock::boottime_ms() + self.end_limit_ms();
         while !self.state().tasks.is_empty() {
@@ -219,18 +222,17 @@ impl Bench {
                     false => {}
                 }
             }
-            let left = || {
-                format!("no tasks, but {}", lines.iter().map(|l| l.attempt.id.as_str()).collect::<Vec<_>>().join(" "))
-            };
+            let left =
+                || format!("tasks {}", lines.iter().map(|l| l.attempt.id.as_str()).collect::<Vec<_>>().join(" "));
             expect(clock::boottime_ms() < deadline, || ("no tasks after cancellation and ack".to_owned(), left()))?;
             let _ = self
-                .until("a change", self.quiet_ms(), |seen| (seen.state.as_ref()?.tasks != lines).then_some(()))
+                .wait_for("a change", self.quiet_ms(), |seen| (seen.state.as_ref()?.tasks != lines).then_some(()))
                 .await;
         }
         Ok(())
     }
 
-    /// Takes away what lies on the device.
+    /// Removes the pizza from the device.
     async fn empty(&mut self) -> Result<(), Stop> {
         if self.state().holds.is_empty() {
             return Ok(());
@@ -240,17 +242,17 @@ impl Bench {
             DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Human | DeviceKind::Camera => {
                 let discard = self.task_of(Action::Discard, SHORT_MS);
                 let id = self.accept(&discard).await?;
-                self.open(id);
-                self.over(&discard.attempt).await?;
+                self.allow_start(id);
+                self.wait_for_end(&discard.attempt).await?;
                 self.acknowledge(&discard.attempt).await?;
                 self.answers.open.clear();
             }
         }
         let is_empty = |seen: &super::seen::Seen| seen.state.as_ref()?.holds.is_empty().then_some(());
-        self.until("nothing on the device", HAND_MS, is_empty).await
+        self.wait_for("an empty device", HAND_MS, is_empty).await
     }
 
-    /// Sets `hb_ms` and `orphan_ms`, which must be followed.
+    /// Changes `hb_ms` and `orphan_ms`, and waits until the device's facts show them.
     pub(super) async fn set(&mut self, hb_ms: Millis, orphan_ms: Millis) -> Result<(), Stop> {
         let setting = Setting { hb_ms: Some(hb_ms), orphan_ms: Some(orphan_ms) };
         let id = self.instruct(Op::ConfigSet(setting));
@@ -258,7 +260,7 @@ impl Bench {
         let is_so = |seen: &super::seen::Seen| {
             seen.facts.as_ref().is_some_and(|f| (f.hb_ms, f.orphan_ms) == (hb_ms, orphan_ms)).then_some(())
         };
-        self.until("facts with the new settings", self.limit_ms(), is_so).await
+        self.wait_for("facts with the new settings", self.limit_ms(), is_so).await
     }
 
     async fn restore_settings(&mut self) -> Result<(), Stop> {

@@ -1,4 +1,4 @@
-//! What the routes of the backend's API have in common, for its description: problems by the route's shape, and headers.
+//! Parts of the OpenAPI description that many routes share: headers, and the problems that depend only on a route's parameters and body.
 
 use axum::body::Bytes;
 use serde_json::json;
@@ -7,17 +7,17 @@ use brigade_web::{Conventions, Header, Shape, complete};
 
 use super::problems::Kind;
 
-/// The description as it is served.
+/// Returns the OpenAPI document as JSON.
 pub fn text(description: &utoipa::openapi::OpenApi) -> Bytes {
     let conventions = Conventions { problems, headers: headers(), parameters: |_| Vec::new() };
     format!("{:#}\n", complete(description, &conventions)).into()
 }
 
-/// Problems that any route of this shape may answer.
+/// Returns the problems that every route with these parameters and this kind of body can return.
 fn problems(shape: &Shape) -> Vec<Kind> {
     let mut kinds = vec![Kind::TimeLimit];
     if !shape.is_open {
-        // Who asks is looked up in the database.
+        // The token is looked up in the database.
         kinds.extend([Kind::Unauthenticated, Kind::Forbidden, Kind::Storage]);
     }
     if shape.takes("path", "id") {
@@ -42,12 +42,16 @@ fn headers() -> Vec<Header> {
     let header =
         |what: &str, pattern: &str| json!({ "description": what, "schema": { "type": "string", "pattern": pattern } });
     vec![
-        ("retry-after", |_, status| matches!(status, 429 | 503), header("When to come back, in seconds.", "^[0-9]+$")),
-        ("www-authenticate", |_, status| status == 401, header("How to say who asks.", "^Bearer$")),
+        (
+            "retry-after",
+            |_, status| matches!(status, 429 | 503),
+            header("Time to wait before retrying, in seconds.", "^[0-9]+$"),
+        ),
+        ("www-authenticate", |_, status| status == 401, header("Required authentication scheme.", "^Bearer$")),
         (
             "etag",
             |shape, status| shape.path.ends_with("/configuration") && status == 200,
-            header("The version, for If-Match.", "^\"[0-9]+\"$"),
+            header("Version of the document, for `If-Match`.", "^\"[0-9]+\"$"),
         ),
     ]
 }

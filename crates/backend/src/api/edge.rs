@@ -1,4 +1,4 @@
-//! What every request passes: a time limit, and counters.
+//! Middleware for all requests: a time limit and metrics.
 
 use std::time::Duration;
 
@@ -11,31 +11,31 @@ use crate::Backend;
 
 use super::problems::{Kind, Problem};
 
-/// Longer than any transaction. What waits by itself may take `WAITING_LIMIT`.
+/// Time limit for ordinary requests; longer than any transaction. `WAITING_LIMIT` applies to requests that wait for changes.
 const REQUEST_LIMIT: Duration = Duration::from_secs(15);
-/// Longer than the longest exchange and the longest poll.
+/// Time limit for requests that wait: longer than the longest exchange and the longest poll.
 const WAITING_LIMIT: Duration = Duration::from_secs(75);
 
-/// Runs the request within its time, and counts it.
+/// Applies the time limit to a request and records its metrics.
 pub async fn edge(State(_): State<Backend>, request: Request, next: Next) -> Response {
-    let begun = Instant::now();
+    let started = Instant::now();
     let is_read = request.method().is_safe();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());
     let limit = match route.as_str() {
         "/v1/kitchens/{id}/exchange" | "/v1/orders/{id}" => WAITING_LIMIT,
         _ => REQUEST_LIMIT,
     };
-    // Of a stream only the head is waited for here.
+    // For a stream, the limit applies only until the response headers are sent.
     let response = timeout(limit, next.run(request)).await.unwrap_or_else(|_| too_slow().into_response());
     let (kind, status) = (if is_read { "read" } else { "write" }, response.status().as_u16().to_string());
     metrics::counter!("brigade_backend_http_requests_total", "kind" => kind, "route" => route.clone(), "status" => status)
         .increment(1);
     metrics::histogram!("brigade_backend_http_request_duration_seconds", "kind" => kind, "route" => route)
-        .record(begun.elapsed().as_secs_f64());
+        .record(started.elapsed().as_secs_f64());
     response
 }
 
 fn too_slow() -> Problem {
-    let detail = "it may have been done, or not. Repeating the request with the same id or key is safe";
+    let detail = "the request may or may not have been applied. It is safe to repeat it with the same ID or key";
     Problem::new(Kind::TimeLimit, detail)
 }

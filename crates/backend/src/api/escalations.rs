@@ -1,4 +1,4 @@
-//! Devices that failed too often, as kitchens escalated them; an operator acknowledges that they are seen to.
+//! Escalations: devices that failed too often, as reported by kitchens. An operator acknowledges them.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -16,17 +16,17 @@ use super::orders::Word;
 use super::problems::{Kind, Problem};
 use super::views::EscalationView;
 
-/// How many are shown.
+/// Maximum number of escalations returned.
 const LIMIT: u32 = 200;
 
 /// The latest escalations.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Escalations {
-    /// Newest first.
+    /// Escalations, newest first.
     items: Vec<EscalationView>,
 }
 
-/// `GET /v1/escalations`: devices that failed too often, newest first.
+/// `GET /v1/escalations`: lists the latest escalations, newest first.
 #[utoipa::path(
     get,
     path = "/v1/escalations",
@@ -39,13 +39,13 @@ pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Resu
     Ok(JsonBody(Escalations { items: items.into_iter().map(EscalationView::of).collect() }))
 }
 
-/// `POST /v1/escalations/{id}/acknowledgement`: somebody sees to it.
+/// `POST /v1/escalations/{id}/acknowledgement`: records that an operator is handling an escalation.
 #[utoipa::path(
     post,
     path = "/v1/escalations/{id}/acknowledgement",
     operation_id = "acknowledge_escalation",
     tag = "operation",
-    params(("id" = u64, Path, description = "The escalation's number.")),
+    params(("id" = u64, Path, description = "Escalation number.")),
     request_body(content = Option<Word>),
     responses((status = 200, body = EscalationView)),
     extensions(("x-problems" = json!([Kind::UnknownEscalation]))),
@@ -56,7 +56,7 @@ pub async fn acknowledge(
     Id(id): Id<protocol::Id>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<JsonBody<EscalationView>, Problem> {
-    let unknown = || Problem::new(Kind::UnknownEscalation, format!("no escalation {id}: see /v1/escalations"));
+    let unknown = || Problem::new(Kind::UnknownEscalation, format!("there is no escalation {id}: see /v1/escalations"));
     let seq: u64 = id.as_str().parse().map_err(|_| unknown())?;
     let (who, wall) = (said.actor.unwrap_or(operator.name), wall_ms());
     let escalation = backend

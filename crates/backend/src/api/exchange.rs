@@ -1,4 +1,4 @@
-//! The exchange, as kitchens reach it in pull mode.
+//! The exchange endpoint for kitchens in pull mode.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -13,25 +13,25 @@ use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use super::extract::{Caller, Id, Json, Query, forbidden};
 use super::problems::{Kind, Problem};
 
-/// `?wait_ms=N`.
+/// Query parameter `?wait_ms=N`.
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ExchangeQuery {
-    /// For how long the answer may wait for something to tell: at most 30000, and less where the lease is short.
+    /// Maximum time to wait for instructions, in milliseconds. The backend waits at most 30000 ms, or less if the lease is short.
     #[serde(default)]
     wait_ms: u64,
 }
 
-/// `POST /v1/kitchens/{id}/exchange`: that kitchen's token only. docs/backend-protocol.md is the contract.
+/// `POST /v1/kitchens/{id}/exchange`: exchanges messages with a kitchen. Requires that kitchen's token. See docs/orders/exchange.md.
 #[utoipa::path(
     post,
     path = "/v1/kitchens/{id}/exchange",
     operation_id = "exchange",
     tag = "kitchens",
-    params(("id" = protocol::Id, Path, description = "The kitchen's id."), ExchangeQuery),
+    params(("id" = protocol::Id, Path, description = "Kitchen ID."), ExchangeQuery),
     request_body = ExchangeRequest,
-    responses((status = 200, body = ExchangeAnswer, description = "docs/backend-protocol.md is the contract.")),
+    responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. docs/orders/exchange.md describes it.")),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
 pub async fn exchange(

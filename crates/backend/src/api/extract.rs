@@ -1,7 +1,7 @@
-//! What handlers take from a request, each with a problem for what is wrong: ids, queries, JSON, and who asks.
+//! Extractors for handlers: IDs, queries, JSON bodies and the caller. Each returns a problem if its input is invalid.
 //!
-//! Closed by default: a handler gets at the backend only beside one of `Client`, `Operator` or `Caller`, and a test asks every route that
-//! the OpenAPI document names without a token.
+//! Every handler that uses the backend must also take one of `Client`, `Operator` or `Caller`, which check the token. A test checks this by
+//! calling every route in the OpenAPI document without a token.
 
 use axum::extract::{FromRef, FromRequestParts};
 use axum::http::header::AUTHORIZATION;
@@ -14,13 +14,13 @@ use super::problems::{Kind, Problem};
 
 brigade_web::extractors!();
 
-/// Who asks, whatever that allows.
+/// The holder of any valid token.
 pub struct Caller(pub Holder);
 
-/// Who asks is a client or an operator.
+/// A caller with a client's or an operator's token.
 pub struct Client(pub Holder);
 
-/// Who asks is an operator.
+/// A caller with an operator's token.
 pub struct Operator(pub Holder);
 
 impl<S: Send + Sync> FromRequestParts<S> for Caller
@@ -34,7 +34,9 @@ where
         let token = token.and_then(|v| v.strip_prefix("Bearer ")).map(str::trim);
         let token = token.ok_or_else(|| Problem::unauthenticated("send the header authorization: Bearer TOKEN"))?;
         let holder = Backend::from_ref(state).store().holder(token).await?;
-        holder.map(Self).ok_or_else(|| Problem::unauthenticated("nobody has this token: an operator issues them"))
+        holder
+            .map(Self)
+            .ok_or_else(|| Problem::unauthenticated("the token is not valid: ask an operator for a new one"))
     }
 }
 
@@ -68,9 +70,9 @@ where
     }
 }
 
-/// The token is another one than is needed. Logged: somebody may be trying doors.
+/// Creates the problem for a token with the wrong role. Logs it, because it may be an attempt to gain unauthorized access.
 pub fn forbidden(holder: &Holder, needed: &str) -> Problem {
     let (role, name) = (holder.role.as_str(), &holder.name);
-    tracing::warn!(role, name, "The token of {role} {name} was used where {needed} is needed");
-    Problem::new(Kind::Forbidden, format!("this token is of {role} {name}: it takes that of {needed}"))
+    tracing::warn!(role, name, "Rejected the token of {role} {name}: the request requires a token for {needed}");
+    Problem::new(Kind::Forbidden, format!("this token belongs to {role} {name}: use a token for {needed}"))
 }

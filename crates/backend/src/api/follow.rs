@@ -1,4 +1,5 @@
-//! Following an order: a long poll, or server-sent events whose ids are the order's revisions. Both read the history; a bell only wakes.
+//! Follows an order by long polling or by server-sent events. The ID of each event is the order's revision. Both methods read the order from
+//! the database; a signal only tells them when to read.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -21,39 +22,40 @@ use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::views::{HistoryMessage, HistoryView};
 
-/// The longest poll.
+/// Maximum duration of a long poll, in seconds.
 pub const WAIT_S_MAX: u64 = 60;
-/// The order as soon as its revision is larger, or as it is after so many seconds.
+/// Waits until the order's revision is greater than `after`, but at most `wait_s` seconds, and returns the order.
 pub async fn wait_for(backend: &Backend, id: &protocol::Id, after: u64, wait_s: u64) -> Result<OrderRow, Problem> {
     let until = Instant::now() + Duration::from_secs(wait_s);
-    let mut ear = backend.bells().of_order(id);
+    let mut signal = backend.signals().subscribe_to_order(id);
     loop {
-        ear.mark_unchanged();
+        signal.mark_unchanged();
         let row = find(backend, id).await?;
         if row.revision > after || Instant::now() >= until || backend.0.stop.is_cancelled() {
             return Ok(row);
         }
-        // Woken, timed out or stopped: in every case the database is read again.
-        let _ = backend.0.stop.run_until_cancelled(timeout_at(until, ear.changed())).await;
+        // It does not matter why the wait ended: the loop reads the database again.
+        let _ = backend.0.stop.run_until_cancelled(timeout_at(until, signal.changed())).await;
     }
 }
 
-/// `GET /v1/orders/{id}/events`: its history as it grows; ends with the order. `Last-Event-ID` goes on behind a revision.
+/// `GET /v1/orders/{id}/events`: streams the history of an order until the order is closed. To resume the stream, set `Last-Event-ID` to the last
+/// revision received.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/events",
     operation_id = "follow_order",
     tag = "orders",
     params(
-        ("id" = protocol::Id, Path, description = "The client's id for the order."),
+        ("id" = protocol::Id, Path, description = "Order ID, chosen by the client."),
         (
             "Last-Event-ID" = Option<u64>,
             Header,
-            description = "A revision of the order: the history goes on behind it.",
+            description = "Last revision received. The stream resumes after it.",
         ),
     ),
     responses(
-        (status = 200, description = "server-sent events", content_type = "text/event-stream", body = HistoryMessage),
+        (status = 200, description = "The history of the order, as server-sent events.", content_type = "text/event-stream", body = HistoryMessage),
     ),
     extensions(("x-problems" = json!([Kind::BadQuery, Kind::UnknownOrder, Kind::TooManyStreams]))),
 )]
@@ -65,7 +67,9 @@ pub async fn events(
 ) -> Result<Response, Problem> {
     let after = last_event_id(&headers, "a revision of the order")?.unwrap_or(0);
     let place = backend.0.streams.clone().try_acquire_owned();
-    let place = place.map_err(|_| Problem::new(Kind::TooManyStreams, "poll with after_revision and wait"))?;
+    let place = place.map_err(|_| {
+        Problem::new(Kind::TooManyStreams, "poll the order instead, with the parameters after_revision and wait")
+    })?;
     let row = find(&backend, &id).await?;
     Ok(event_stream(messages(backend, row, after, place)))
 }
@@ -78,23 +82,23 @@ fn messages(
 ) -> impl Stream<Item = Result<Message, Infallible>> {
     async_stream::stream! {
         let _place = place;
-        let mut ear = backend.bells().of_order(&row.id);
-        yield Ok(Message::default().retry(Duration::from_secs(1)).comment("what happens to an order"));
+        let mut signal = backend.signals().subscribe_to_order(&row.id);
+        yield Ok(Message::default().retry(Duration::from_secs(1)).comment("history of an order"));
         loop {
-            ear.mark_unchanged();
+            signal.mark_unchanged();
             let Ok(lines) = lines_after(&backend, &row, after).await else { return };
             for line in &lines {
                 after = line.revision;
                 let view = HistoryView::of(line, row.placed_wall);
                 yield Ok(Message::default().id(after.to_string()).data(serde_json::to_string(&view).unwrap_or_default()));
             }
-            // READY may still become COLLECTED, but nobody waits for a stream until then.
+            // A READY order may still become COLLECTED, but the stream does not stay open for that.
             if backend.0.stop.is_cancelled() || lines.last().is_some_and(|line| !line.state.is_open()) {
                 return;
             }
-            match backend.0.stop.run_until_cancelled(timeout(IDLE, ear.changed())).await {
+            match backend.0.stop.run_until_cancelled(timeout(IDLE, signal.changed())).await {
                 Some(Ok(_)) => {}
-                Some(Err(_)) => yield Ok(Message::default().comment("still the same")),
+                Some(Err(_)) => yield Ok(Message::default().comment("no change")),
                 None => return,
             }
         }

@@ -1,4 +1,4 @@
-//! For supervisors and monitoring: no token is needed, and nothing about orders is shown.
+//! Endpoints for supervisors and monitoring. They don't require a token, and reveal nothing about individual orders.
 
 use std::fmt::Write;
 
@@ -12,7 +12,7 @@ use brigade_web::telemetry;
 
 use super::problems::{Kind, Problem};
 
-/// `GET /livez`: the process answers.
+/// `GET /livez`: checks that the process is responding.
 #[utoipa::path(
     get,
     path = "/livez",
@@ -25,7 +25,7 @@ pub async fn livez() -> &'static str {
     "alive\n"
 }
 
-/// `GET /readyz`: the database answers.
+/// `GET /readyz`: checks that the database is responding.
 #[utoipa::path(
     get,
     path = "/readyz",
@@ -39,10 +39,10 @@ pub async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Prob
     if backend.store().is_up().await {
         return Ok("ready\n");
     }
-    Err(Problem::new(Kind::Storage, "the database does not answer"))
+    Err(Problem::new(Kind::Storage, "the database is not responding"))
 }
 
-/// `GET /metrics`: Prometheus' text form.
+/// `GET /metrics`: returns metrics in Prometheus' text format.
 #[utoipa::path(
     get,
     path = "/metrics",
@@ -55,12 +55,14 @@ pub async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Prob
 pub async fn metrics(State(backend): State<Backend>) -> Result<impl IntoResponse, Problem> {
     let mut page = String::new();
     let orders = backend.store().orders_by_state().await?;
-    page.push_str("# HELP brigade_backend_orders Orders, by status.\n# TYPE brigade_backend_orders gauge\n");
+    page.push_str("# HELP brigade_backend_orders Number of orders, by status.\n# TYPE brigade_backend_orders gauge\n");
     for (state, count) in orders {
-        // Writing to a String does not fail.
+        // Writing to a String can't fail.
         let _ = writeln!(page, "brigade_backend_orders{{status=\"{}\"}} {count}", state.as_str().to_ascii_lowercase());
     }
-    page.push_str("# HELP brigade_backend_kitchens Kitchens, by status.\n# TYPE brigade_backend_kitchens gauge\n");
+    page.push_str(
+        "# HELP brigade_backend_kitchens Number of kitchens, by status.\n# TYPE brigade_backend_kitchens gauge\n",
+    );
     for (state, count) in backend.kitchens_by_state() {
         let _ = writeln!(page, "brigade_backend_kitchens{{status=\"{state}\"}} {count}");
     }
@@ -79,7 +81,7 @@ impl Backend {
     }
 }
 
-/// `GET /openapi.json`: this API, described.
+/// `GET /openapi.json`: returns the OpenAPI description of this API.
 pub async fn openapi(json: Bytes) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/json")], json)
 }

@@ -1,4 +1,4 @@
-//! The pool of kitchens: registering, tokens, how they are, the menu, and sums over all.
+//! Kitchens: registration, tokens, status, the menu and statistics.
 
 use std::collections::BTreeMap;
 
@@ -19,51 +19,52 @@ use super::extract::{Client, Id, Json, Operator};
 use super::problems::{Kind, Problem};
 use super::views::KitchenView;
 
-/// A kitchen as an operator registers it.
+/// Registration of a kitchen.
 #[derive(Clone, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewKitchen {
-    /// Its name; its id if this is missing.
+    /// Display name. Default: the kitchen's ID.
     #[serde(default)]
     #[schema(max_length = 100)]
     name: Option<String>,
-    /// Where it is.
+    /// Location of the kitchen.
     #[serde(default)]
     place: Option<Place>,
-    /// pull: the kitchen calls the backend; poll: the backend calls the kitchen.
+    /// `pull`: the kitchen calls the backend. `poll`: the backend calls the kitchen.
     #[serde(default)]
     mode: Mode,
-    /// `http://host:port` of its replicas, for poll.
+    /// Addresses of the kitchen's replicas, `http://host:port`. Required for mode `poll`.
     #[serde(default)]
     #[schema(value_type = Vec<Url>)]
     urls: Vec<String>,
-    /// A token of role `backend` that the kitchen added, for poll (docs/ACCESS.md).
+    /// Token for mode `poll`. The kitchen issues it with the role `backend` (docs/operate/access.md).
     #[serde(default)]
     api_token: Option<String>,
 }
 
-/// `http://host:port` or `https://host:port`.
+/// A URL: `http://host:port` or `https://host:port`.
 #[derive(ToSchema)]
 #[schema(value_type = String, pattern = "^https?://")]
-#[expect(dead_code, reason = "it is described, and read as text")]
+#[expect(dead_code, reason = "only used in the OpenAPI description")]
 struct Url(String);
 
-/// A token, shown once.
+/// A kitchen's new token.
 #[derive(Serialize, ToSchema)]
 pub struct TokenView {
-    /// The kitchen.
+    /// ID of the kitchen.
     kitchen: String,
-    /// Its token: kept nowhere but as a hash. Older ones are void.
+    /// The token. It is shown only once, and replaces the kitchen's previous tokens.
     token: String,
 }
 
-/// `PUT /v1/kitchens/{id}`: 201 with its token the first time; later it changes who it is, and its token stays.
+/// `PUT /v1/kitchens/{id}`: registers a kitchen and returns 201 with its token. For an existing kitchen, updates the registration and keeps
+/// the token.
 #[utoipa::path(
     put,
     path = "/v1/kitchens/{id}",
     operation_id = "register_kitchen",
     tag = "kitchens",
-    params(("id" = protocol::Id, Path, description = "The kitchen's id.")),
+    params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
     request_body = NewKitchen,
     responses((status = 201, body = TokenView), (status = 200, body = KitchenView)),
 )]
@@ -94,7 +95,7 @@ pub async fn put(
 fn fault(new: &NewKitchen) -> Option<String> {
     let is_url = |url: &String| url.starts_with("http://") || url.starts_with("https://");
     if let Some(url) = new.urls.iter().find(|url| !is_url(url)) {
-        return Some(format!("urls names {url:?}: use http://host:port"));
+        return Some(format!("urls contains {url:?}: use http://host:port"));
     }
     if new.mode == Mode::Poll && new.urls.is_empty() {
         return Some("mode poll needs urls: http://host:port of the kitchen's replicas".to_owned());
@@ -105,13 +106,13 @@ fn fault(new: &NewKitchen) -> Option<String> {
     new.place.and_then(|place| place.fault())
 }
 
-/// `POST /v1/kitchens/{id}/token`: a fresh one; the older ones are void.
+/// `POST /v1/kitchens/{id}/token`: issues a new token for a kitchen and revokes the previous ones.
 #[utoipa::path(
     post,
     path = "/v1/kitchens/{id}/token",
     operation_id = "renew_kitchen_token",
     tag = "kitchens",
-    params(("id" = protocol::Id, Path, description = "The kitchen's id.")),
+    params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
     responses((status = 200, body = TokenView)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
@@ -125,13 +126,14 @@ pub async fn renew_token(
     Ok(JsonBody(TokenView { kitchen: id.to_string(), token }))
 }
 
-/// `DELETE /v1/kitchens/{id}`: off the list, its tokens void. What it had not begun goes elsewhere once its lease is over.
+/// `DELETE /v1/kitchens/{id}`: retires a kitchen and revokes its tokens. Orders that it has not started move to other kitchens once its
+/// lease expires.
 #[utoipa::path(
     delete,
     path = "/v1/kitchens/{id}",
     operation_id = "retire_kitchen",
     tag = "kitchens",
-    params(("id" = protocol::Id, Path, description = "The kitchen's id.")),
+    params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
     responses((status = 204)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
@@ -157,14 +159,14 @@ pub async fn retire(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Every kitchen.
+/// All kitchens.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Kitchens {
-    /// By id.
+    /// Kitchens, ordered by ID.
     items: Vec<KitchenView>,
 }
 
-/// `GET /v1/kitchens`: the pool of kitchens.
+/// `GET /v1/kitchens`: lists all kitchens.
 #[utoipa::path(
     get,
     path = "/v1/kitchens",
@@ -177,13 +179,13 @@ pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Resu
     Ok(JsonBody(Kitchens { items: backend.kitchen_views(&rows).await? }))
 }
 
-/// `GET /v1/kitchens/{id}`: one kitchen.
+/// `GET /v1/kitchens/{id}`: shows one kitchen.
 #[utoipa::path(
     get,
     path = "/v1/kitchens/{id}",
     operation_id = "show_kitchen",
     tag = "kitchens",
-    params(("id" = protocol::Id, Path, description = "The kitchen's id.")),
+    params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
     responses((status = 200, body = KitchenView)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
@@ -195,25 +197,25 @@ pub async fn show(
     Ok(JsonBody(backend.kitchen_view(&find(&backend, &id).await?).await?))
 }
 
-/// What can be ordered now.
+/// Recipes that can currently be ordered.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Menu {
-    /// By recipe.
+    /// Recipes, ordered by name.
     items: Vec<MenuItem>,
 }
 
-/// A recipe that kitchens can make now.
+/// A recipe that can currently be ordered.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct MenuItem {
-    /// The recipe.
+    /// Name of the recipe.
     recipe: String,
-    /// How many kitchens offer it.
+    /// Number of kitchens that offer it.
     kitchens: u64,
-    /// Ready in the quickest of them in so much, in 95 of 100 cases.
+    /// Time until the pizza is ready in the fastest kitchen, in milliseconds (95th percentile).
     ready_in_ms: u64,
 }
 
-/// `GET /v1/menu`: what can be ordered now.
+/// `GET /v1/menu`: lists the recipes that can currently be ordered.
 #[utoipa::path(
     get,
     path = "/v1/menu",
@@ -238,18 +240,18 @@ pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody
     JsonBody(Menu { items: items.into_values().collect() })
 }
 
-/// Counts, by kitchen and over all.
+/// Counters of the backend and the kitchens.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Statistics {
-    /// The backend's orders by status.
+    /// Number of orders in each status.
     orders: BTreeMap<String, u64>,
-    /// What kitchens counted since each was new, summed up; local orders included.
+    /// Totals for all kitchens. They include local orders.
     sum: BTreeMap<String, u64>,
-    /// The same by kitchen.
+    /// Counters of each kitchen, since the kitchen was created.
     kitchens: BTreeMap<String, BTreeMap<String, u64>>,
 }
 
-/// `GET /v1/statistics`: counts, by kitchen and over all.
+/// `GET /v1/statistics`: shows counters of the backend and the kitchens.
 #[utoipa::path(
     get,
     path = "/v1/statistics",
@@ -291,7 +293,7 @@ impl Backend {
     }
 }
 
-/// The kitchen, or a problem.
+/// Returns a kitchen, or a problem if it is not registered.
 pub(super) async fn find(backend: &Backend, id: &protocol::Id) -> Result<KitchenRow, Problem> {
     backend.store().kitchen(id).await?.ok_or_else(|| unknown(id))
 }

@@ -1,4 +1,4 @@
-//! Pages of orders, newest first.
+//! Lists orders in pages, newest first.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -16,35 +16,35 @@ use super::extract::{Client, Query};
 use super::problems::{Kind, Problem};
 use super::views::{OrderPage, OrderView};
 
-/// The most orders in a page.
+/// Maximum number of orders in one page.
 const LIMIT_MAX: usize = 500;
 
-/// `?status=open&kitchen=k1&limit=50&cursor=…`.
+/// Query parameters `?status=open&kitchen=k1&limit=50&cursor=…`.
 #[derive(Clone, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// all, open, ended, a status in lower case, or a classic status: new, in_progress, completed, failed.
+    /// `all`, `open`, `ended`, a status in lower case, or a classic status: `new`, `in_progress`, `completed`, `failed`.
     #[serde(default)]
     #[param(
         pattern = "^(all|open|ended|new|in_progress|completed|waiting|assigned|accepted|starting|ready|collected|cancelled|failed)$"
     )]
     status: Option<String>,
-    /// Of this kitchen.
+    /// Only this kitchen's orders.
     #[serde(default)]
     #[param(value_type = Option<protocol::Id>)]
     kitchen: Option<String>,
-    /// 1 to 500; 50 if it is missing.
+    /// Maximum number of orders, 1 to 500; the default is 50.
     #[serde(default)]
     #[param(minimum = 1, maximum = 500)]
     limit: Option<usize>,
-    /// The last page's `next`.
+    /// Value of `next` from the previous page.
     #[serde(default)]
     #[param(pattern = "^[0-9]{1,19}-[A-Za-z0-9_.:-]{1,48}$")]
     cursor: Option<String>,
 }
 
-/// `GET /v1/orders`: a page of orders, newest first.
+/// `GET /v1/orders`: lists orders in pages, newest first.
 #[utoipa::path(
     get,
     path = "/v1/orders",
@@ -84,7 +84,7 @@ fn states(word: &str) -> Result<Vec<OrderState>, Problem> {
     };
     if states.is_empty() {
         let words = OrderState::ALL.map(|s| s.as_str().to_ascii_lowercase()).join(", ");
-        let detail = format!("status is one of all, open, ended, new, completed, {words}");
+        let detail = format!("status must be one of all, open, ended, new, completed, {words}");
         return Err(Problem::new(Kind::BadQuery, detail));
     }
     Ok(states)
@@ -96,7 +96,7 @@ fn cursor(row: &OrderRow) -> String {
 
 fn before(cursor: &str) -> Result<(u64, protocol::Id), Problem> {
     let parts = cursor.split_once('-').and_then(|(wall, id)| Some((wall.parse().ok()?, id.parse().ok()?)));
-    parts.ok_or_else(|| Problem::new(Kind::BadQuery, "cursor is the last page's next"))
+    parts.ok_or_else(|| Problem::new(Kind::BadQuery, "cursor must be the value of next from the previous page"))
 }
 
 fn id(text: &str) -> Result<protocol::Id, Problem> {

@@ -1,4 +1,4 @@
-//! Log lines of all kitchens, by kitchen, order and device.
+//! Log lines from all kitchens, filtered by kitchen, order or device.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -12,16 +12,16 @@ use super::extract::{Operator, Query};
 use super::problems::{Kind, Problem};
 use super::views::LogView;
 
-/// Lines, oldest first.
+/// Log lines from kitchens.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Lines {
-    /// The lines.
+    /// Log lines, oldest first.
     items: Vec<LogView>,
-    /// Goes on behind them as `after`.
+    /// Pass this as `after` to get the lines that follow.
     next: u64,
 }
 
-/// `GET /v1/logs`: lines of kitchens' logs, oldest first.
+/// `GET /v1/logs`: lists log lines from kitchens, oldest first.
 #[utoipa::path(
     get,
     path = "/v1/logs",
@@ -36,7 +36,7 @@ pub async fn list(
     Query(filter): Query<LogFilter>,
 ) -> Result<JsonBody<Lines>, Problem> {
     if filter.limit.is_some_and(|limit| !(1..=1_000).contains(&limit)) {
-        return Err(Problem::new(Kind::BadQuery, "limit is 1 to 1000"));
+        return Err(Problem::new(Kind::BadQuery, "limit must be 1 to 1000"));
     }
     let items: Vec<LogView> = backend.store().logs(&filter).await?.into_iter().map(LogView::of).collect();
     let next = items.last().map_or(filter.after, |line| line.seq);

@@ -1,6 +1,7 @@
-//! What clients, kitchens, operators and monitoring see: JSON over HTTP; errors are RFC 9457 problems; `/openapi.json` describes it.
+//! The HTTP API for clients, kitchens, operators and monitoring. Bodies are JSON, and errors are RFC 9457 problem documents. `/openapi.json`
+//! describes the API.
 //!
-//! Routes and their description are one list, so that neither has what the other lacks. Handlers translate and decide nothing.
+//! Each route is registered together with its description, so the two always match. Handlers only translate between HTTP and the backend.
 
 mod describe;
 mod edge;
@@ -28,26 +29,26 @@ use utoipa_axum::routes;
 use super::Backend;
 use problems::{Kind, Problem};
 
-/// The largest body, in bytes: an exchange with the most outcomes and log lines of usual size.
+/// Maximum size of a request body, in bytes: enough for an exchange with the maximum number of outcomes and log lines of normal length.
 const BODY_MAX: usize = 2 << 20;
 
 #[derive(OpenApi)]
 #[openapi(
     info(
         title = "Brigade: the main backend",
-        description = "Takes orders from clients, and gives each to the kitchen that suits it best. Errors are RFC 9457 problems."
+        description = "Takes orders from clients, and assigns each to the most suitable kitchen. Errors are RFC 9457 problems."
     ),
     tags(
-        (name = "orders", description = "For clients."),
-        (name = "kitchens", description = "The pool of kitchens: for operators, and the exchange for kitchens."),
-        (name = "operation", description = "Configuration, logs, escalations, health.")
+        (name = "orders", description = "Place and track orders."),
+        (name = "kitchens", description = "Registered kitchens, and their exchange with the backend."),
+        (name = "operation", description = "Configuration, logs, escalations and health checks.")
     ),
     security(("token" = []))
 )]
 struct Description;
 
 impl Backend {
-    /// All routes.
+    /// Builds the router with all routes.
     pub fn router(&self) -> Router {
         let (router, mut description) = described().split_for_parts();
         let components = description.components.get_or_insert_with(Default::default);
@@ -95,5 +96,5 @@ async fn unknown_route() -> Problem {
 }
 
 async fn method_not_allowed() -> Problem {
-    Problem::new(Kind::MethodNotAllowed, "the header allow names the methods of this path")
+    Problem::new(Kind::MethodNotAllowed, "the allow header lists the methods that this path supports")
 }

@@ -1,4 +1,5 @@
-//! Orders: placing, showing, cancelling, quoting, and an operator's decision. `list` has the pages, `follow` the waiting.
+//! Endpoints to place, show, cancel and quote orders, and to record an operator's decision. `list` returns pages of orders; `follow` waits
+//! for changes.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -19,13 +20,13 @@ use super::follow;
 use super::problems::{Kind, Problem};
 use super::views::{HistoryView, OrderView};
 
-/// `PUT /v1/orders/{id}`: 201 the first time, 200 when the same is asked again.
+/// `PUT /v1/orders/{id}`: places an order. Returns 201 for a new order, and 200 if the same request is repeated.
 #[utoipa::path(
     put,
     path = "/v1/orders/{id}",
     operation_id = "place_order",
     tag = "orders",
-    params(("id" = protocol::Id, Path, description = "The client's id for the order.")),
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     request_body = NewOrder,
     responses((status = 201, body = OrderView), (status = 200, body = OrderView)),
     extensions(("x-problems" = json!([
@@ -50,13 +51,13 @@ pub async fn place(
     Ok(response)
 }
 
-/// `POST /v1/orders`: the same, with the id in the header Idempotency-Key.
+/// `POST /v1/orders`: places an order whose ID is in the Idempotency-Key header.
 #[utoipa::path(
     post,
     path = "/v1/orders",
     operation_id = "place_order_by_key",
     tag = "orders",
-    params(("Idempotency-Key" = protocol::Id, Header, description = "names the order")),
+    params(("Idempotency-Key" = protocol::Id, Header, description = "Order ID, chosen by the client. Retries must use the same ID.")),
     request_body = NewOrder,
     responses((status = 201, body = OrderView), (status = 200, body = OrderView)),
     extensions(("x-problems" = json!([
@@ -72,34 +73,34 @@ pub async fn create(
 ) -> Result<Response, Problem> {
     let key = headers.get("idempotency-key").and_then(|v| v.to_str().ok()).map(|v| v.trim().trim_matches('"'));
     let key = key.ok_or_else(|| {
-        let detail = "send the header idempotency-key with an id of your choice, and repeat it when you try again: it names the order";
+        let detail = "send an idempotency-key header with an ID of your choice, and send the same ID when you retry. It becomes the order's ID";
         Problem::new(Kind::MissingIdempotencyKey, detail)
     })?;
     let id = key.parse().map_err(|e| Problem::new(Kind::BadId, e))?;
     place(state, client, Id(id), body).await
 }
 
-/// `?after_revision=N&wait=SECONDS`.
+/// Query parameters `?after_revision=N&wait=SECONDS`.
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ShowQuery {
-    /// Waits until the order's revision is larger.
+    /// Wait until the order's revision is greater than this.
     #[serde(default)]
     after_revision: Option<u64>,
-    /// For so many seconds at most: 0 to 60.
+    /// Maximum time to wait, in seconds: 0 to 60.
     #[serde(default)]
     #[param(maximum = 60)]
     wait: Option<u64>,
 }
 
-/// `GET /v1/orders/{id}`: one order, or its next change.
+/// `GET /v1/orders/{id}`: shows an order, or waits for its next change.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}",
     operation_id = "show_order",
     tag = "orders",
-    params(("id" = protocol::Id, Path, description = "The client's id for the order."), ShowQuery),
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client."), ShowQuery),
     responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder]))),
 )]
@@ -111,7 +112,7 @@ pub async fn show(
 ) -> Result<JsonBody<OrderView>, Problem> {
     let wait_s = query.wait.unwrap_or(0);
     if wait_s > follow::WAIT_S_MAX {
-        return Err(Problem::new(Kind::BadQuery, format!("wait is at most {} seconds", follow::WAIT_S_MAX)));
+        return Err(Problem::new(Kind::BadQuery, format!("wait must be at most {} seconds", follow::WAIT_S_MAX)));
     }
     let row = match query.after_revision {
         Some(revision) => follow::wait_for(&backend, &id, revision, wait_s).await?,
@@ -120,27 +121,27 @@ pub async fn show(
     Ok(JsonBody(OrderView::of(&row, wall_ms())))
 }
 
-/// Who asks for something, and why: for the record.
+/// Name and reason to record with a request.
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Word {
-    /// Who; the token's name if it is missing.
+    /// Name of the person. Default: the name of the token's holder.
     #[serde(default)]
     pub actor: Option<String>,
-    /// Why; at most 200 characters.
+    /// Reason, at most 200 characters.
     #[serde(default)]
     pub reason: Option<String>,
 }
 
-/// `POST /v1/orders/{id}/cancellation`: the order is taken back.
+/// `POST /v1/orders/{id}/cancellation`: cancels an order.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/cancellation",
     operation_id = "cancel_order",
     tag = "orders",
-    params(("id" = protocol::Id, Path, description = "The client's id for the order.")),
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     request_body(content = Option<Word>),
-    responses((status = 200, body = OrderView, description = "cancelled, or asked of the kitchen")),
+    responses((status = 200, body = OrderView, description = "The order was cancelled, or its kitchen was asked to cancel it.")),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn]))),
 )]
 pub async fn cancel(
@@ -155,13 +156,13 @@ pub async fn cancel(
     Ok(JsonBody(OrderView::of(&row, wall_ms())))
 }
 
-/// `DELETE /v1/orders/{id}`: the order is taken back, as by its cancellation.
+/// `DELETE /v1/orders/{id}`: cancels an order. Same as `POST /v1/orders/{id}/cancellation`.
 #[utoipa::path(
     delete,
     path = "/v1/orders/{id}",
     operation_id = "withdraw_order",
     tag = "orders",
-    params(("id" = protocol::Id, Path, description = "The client's id for the order.")),
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn]))),
 )]
@@ -173,20 +174,20 @@ pub async fn withdraw(
     cancel(state, client, id, MaybeJson(Word::default())).await
 }
 
-/// What happened to an order.
+/// History of an order.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Histories {
-    /// Oldest first.
+    /// Changes, oldest first.
     items: Vec<HistoryView>,
 }
 
-/// `GET /v1/orders/{id}/history`: what happened to an order, and why it is where it is.
+/// `GET /v1/orders/{id}/history`: shows the history of an order, including why each kitchen was chosen.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/history",
     operation_id = "show_order_history",
     tag = "orders",
-    params(("id" = protocol::Id, Path, description = "The client's id for the order.")),
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     responses((status = 200, body = Histories)),
     extensions(("x-problems" = json!([Kind::UnknownOrder]))),
 )]
@@ -200,37 +201,37 @@ pub async fn history(
     Ok(JsonBody(Histories { items: lines.iter().map(|line| HistoryView::of(line, row.placed_wall)).collect() }))
 }
 
-/// What an operator decides about an order that is begun in a kitchen out of reach.
+/// Decision about a started order whose kitchen is unreachable.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Decision {
-    /// What.
+    /// The decision.
     decision: Decided,
-    /// Who; the token's name if it is missing.
+    /// Name of the operator. Default: the name of the token's holder.
     #[serde(default)]
     actor: Option<String>,
-    /// Why; at most 200 characters.
+    /// Reason, at most 200 characters.
     #[serde(default)]
     reason: Option<String>,
 }
 
-/// The two ways.
+/// The possible decisions.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Decided {
-    /// It is given up: the client is told that it failed.
+    /// Give up the order. The client sees that it failed.
     Fail,
-    /// The kitchen may still come back.
+    /// Keep waiting, because the kitchen may reconnect.
     Wait,
 }
 
-/// `POST /v1/orders/{id}/decision`: an operator's word about an order that is begun in a kitchen out of reach.
+/// `POST /v1/orders/{id}/decision`: records a decision about a started order whose kitchen is unreachable.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/decision",
     operation_id = "decide_order",
     tag = "orders",
-    params(("id" = protocol::Id, Path, description = "The client's id for the order.")),
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     request_body = Decision,
     responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState]))),
@@ -257,33 +258,34 @@ pub async fn decide(
 
 fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
     match verdict {
-        Verdict::Change(_) | Verdict::Unchanged(Why::AlreadySo) => Ok(()),
+        Verdict::Change(_) | Verdict::Unchanged(Why::SameState) => Ok(()),
         Verdict::Unchanged(
-            Why::Behind | Why::NotTheirs | Why::Ended | Why::NotWaiting | Why::Begun | Why::NotBegun,
+            Why::Outdated | Why::NotAssigned | Why::Closed | Why::NotWaiting | Why::Started | Why::NotStarted,
         ) => {
             let state = row.standing.state.as_str();
-            let detail = format!("order {} is {state}: only what is STARTING or IN_PROGRESS can be given up", row.id);
+            let detail =
+                format!("order {} is {state}: only orders that are STARTING or IN_PROGRESS can be given up", row.id);
             Err(Problem::new(Kind::OrderState, detail).with("order_status", state))
         }
     }
 }
 
-/// When such an order would be ready, and where.
+/// Estimate of when and where an order would be ready.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct QuoteView {
-    /// The kitchen that would get it.
+    /// Kitchen that would get the order.
     kitchen: String,
-    /// Ready there in so much, in 95 of 100 cases.
+    /// Time until the order is ready in the kitchen, in milliseconds (95th percentile).
     ready_in_ms: u64,
-    /// With the client in so much.
+    /// Time until the order reaches the client, in milliseconds.
     there_in_ms: u64,
-    /// Within the promise.
+    /// True if the order would arrive on time.
     in_time: bool,
-    /// How many kitchens could take it.
+    /// Number of kitchens that could take the order.
     able: u64,
 }
 
-/// `POST /v1/quotes`: when and where an order would be ready, without ordering.
+/// `POST /v1/quotes`: estimates when and where an order would be ready, without placing it.
 #[utoipa::path(
     post,
     path = "/v1/quotes",
@@ -312,11 +314,11 @@ pub async fn quote(
     }))
 }
 
-/// The order, or a problem.
+/// Returns an order, or a problem if it does not exist.
 pub(super) async fn find(backend: &Backend, id: &protocol::Id) -> Result<OrderRow, Problem> {
     backend.store().order(id).await?.ok_or_else(|| unknown(id))
 }
 
 pub(super) fn unknown(id: &protocol::Id) -> Problem {
-    Problem::new(Kind::UnknownOrder, format!("no order {id} was placed here")).with("order", id.as_str())
+    Problem::new(Kind::UnknownOrder, format!("there is no order {id}")).with("order", id.as_str())
 }

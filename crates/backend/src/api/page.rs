@@ -1,9 +1,9 @@
-//! The operator's page: one file with a little script, without outside resources. It asks for a token, and shows what the API shows.
+//! The operator's web page: a single file with a small script and no external resources. It asks for a token and shows data from the API.
 
 use axum::http::header;
 use axum::response::{Html, IntoResponse};
 
-/// `GET /`: the page. It has no data; the script fetches it with the operator's token.
+/// `GET /`: returns the operator's page. It contains no data; its script fetches the data with the operator's token.
 #[utoipa::path(
     get,
     path = "/",
@@ -13,13 +13,13 @@ use axum::response::{Html, IntoResponse};
     responses((status = 200, body = String, content_type = "text/html")),
 )]
 pub async fn page() -> impl IntoResponse {
-    // Everything from here, nothing from elsewhere: what a kitchen reports is shown as text and can't run.
+    // Allow no external resources. Text reported by a kitchen is displayed as text and can't run as a script.
     let policy =
         "default-src 'none'; style-src 'self'; script-src 'unsafe-inline'; connect-src 'self'; frame-ancestors 'none'";
     ([(header::CONTENT_SECURITY_POLICY, policy)], Html(include_str!("../../../../assets/backend.html")))
 }
 
-/// `GET /brigade.css`: shared with the kitchen's page.
+/// `GET /brigade.css`: returns the style sheet, which the kitchen's page also uses.
 #[utoipa::path(
     get,
     path = "/brigade.css",

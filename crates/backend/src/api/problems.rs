@@ -1,4 +1,4 @@
-//! The backend's problems: RFC 9457 documents with stable types. Those that a replica has as well are called the same.
+//! The backend's problems: RFC 9457 documents with stable types. Problems that also exist in the kitchen's API have the same names there.
 
 use axum::http::HeaderValue;
 use axum::http::header::WWW_AUTHENTICATE;
@@ -9,60 +9,60 @@ use crate::{CancelError, Error, PlaceError};
 use brigade_web::problems;
 
 problems! {
-    /// The body is no JSON.
-    MalformedJson = 400 "malformed-json" "The body is not JSON",
-    /// An id in path or key is none.
-    BadId = 400 "bad-id" "That is no id",
-    /// The query string is not understood.
-    BadQuery = 400 "bad-query" "The query is not understood",
-    /// POST of an order without its key.
-    MissingIdempotencyKey = 400 "missing-idempotency-key" "The request needs a key",
-    /// No token, or one that nobody has.
-    Unauthenticated = 401 "unauthenticated" "Who asks is not known",
-    /// The token does not allow it.
-    Forbidden = 403 "forbidden" "The token does not allow this",
-    /// No such path.
-    UnknownRoute = 404 "unknown-route" "There is nothing here",
-    /// The path has no such method.
-    MethodNotAllowed = 405 "method-not-allowed" "The method is not allowed here",
-    /// No such order.
-    UnknownOrder = 404 "unknown-order" "No such order",
-    /// No such kitchen.
-    UnknownKitchen = 404 "unknown-kitchen" "No such kitchen",
-    /// No such escalation.
-    UnknownEscalation = 404 "unknown-escalation" "No such escalation",
-    /// Too late to cancel, or nothing to decide.
-    PointOfNoReturn = 409 "point-of-no-return" "It is too late for this",
-    /// The order is in no state for this.
-    OrderState = 409 "order-state" "The order is in no state for this",
-    /// If-Match names another version.
-    VersionChanged = 412 "version-changed" "Somebody changed it meanwhile",
+    /// The body is not valid JSON.
+    MalformedJson = 400 "malformed-json" "Malformed JSON",
+    /// An ID in the path or the Idempotency-Key header is invalid.
+    BadId = 400 "bad-id" "Invalid ID",
+    /// The query string is invalid.
+    BadQuery = 400 "bad-query" "Invalid query string",
+    /// An order was POSTed without an Idempotency-Key header.
+    MissingIdempotencyKey = 400 "missing-idempotency-key" "Idempotency key required",
+    /// The token is missing or unknown.
+    Unauthenticated = 401 "unauthenticated" "Authentication required",
+    /// The token does not allow this request.
+    Forbidden = 403 "forbidden" "Permission denied",
+    /// The path does not exist.
+    UnknownRoute = 404 "unknown-route" "Unknown route",
+    /// The path does not support this method.
+    MethodNotAllowed = 405 "method-not-allowed" "Method not allowed",
+    /// The order does not exist.
+    UnknownOrder = 404 "unknown-order" "Unknown order",
+    /// The kitchen does not exist.
+    UnknownKitchen = 404 "unknown-kitchen" "Unknown kitchen",
+    /// The escalation does not exist.
+    UnknownEscalation = 404 "unknown-escalation" "Unknown escalation",
+    /// The order is closed and can't be cancelled.
+    PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
+    /// The state of the order does not allow this request.
+    OrderState = 409 "order-state" "Invalid order state",
+    /// The version in If-Match is not the current one.
+    VersionChanged = 412 "version-changed" "Version has changed",
     /// The body is larger than the limit.
-    TooLarge = 413 "too-large" "The body is too large",
-    /// The body is not declared as JSON.
-    UnsupportedMediaType = 415 "unsupported-media-type" "The body must be JSON",
-    /// The JSON does not have the expected form.
-    Invalid = 422 "invalid" "The request is not valid",
-    /// The JSON has a field that is not known.
-    UnknownField = 422 "unknown-field" "The request has an unknown field",
-    /// No kitchen knows the recipe.
-    UnknownRecipe = 422 "unknown-recipe" "The recipe is not on the menu",
-    /// The key belongs to another request.
-    IdempotencyKeyReused = 422 "idempotency-key-reused" "The key belongs to another request",
+    TooLarge = 413 "too-large" "Request body too large",
+    /// The content type is not JSON.
+    UnsupportedMediaType = 415 "unsupported-media-type" "Unsupported media type",
+    /// The JSON does not have the expected structure, or a value is out of range.
+    Invalid = 422 "invalid" "Invalid request",
+    /// The JSON contains an unknown field.
+    UnknownField = 422 "unknown-field" "Unknown field",
+    /// No kitchen offers the recipe.
+    UnknownRecipe = 422 "unknown-recipe" "Recipe not on the menu",
+    /// The ID or key was already used for a different order.
+    IdempotencyKeyReused = 422 "idempotency-key-reused" "Idempotency key already used",
     /// Every kitchen would be too late.
-    CapacityExceeded = 429 "capacity-exceeded" "Every kitchen is full",
-    /// No kitchen can make it now.
-    NoKitchen = 503 "no-kitchen" "No kitchen can make this at the moment",
-    /// All streams are taken.
-    TooManyStreams = 503 "too-many-streams" "Too many streams are open",
-    /// It took too long.
-    TimeLimit = 503 "time-limit" "It took too long",
-    /// The database does not answer.
-    Storage = 503 "storage" "The database does not answer",
+    CapacityExceeded = 429 "capacity-exceeded" "Capacity exceeded",
+    /// No kitchen can currently make the order.
+    NoKitchen = 503 "no-kitchen" "No kitchen available",
+    /// The maximum number of streams is open.
+    TooManyStreams = 503 "too-many-streams" "Too many event streams",
+    /// The request took too long.
+    TimeLimit = 503 "time-limit" "Request timed out",
+    /// The database is not responding.
+    Storage = 503 "storage" "Database unavailable",
 }
 
 impl Problem {
-    /// The request came without a good token.
+    /// Creates the problem for a missing or unknown token.
     pub fn unauthenticated(detail: &str) -> Self {
         Self::new(Kind::Unauthenticated, detail).with_header(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))
     }
@@ -71,8 +71,8 @@ impl Problem {
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         let cause = std::error::Error::source(&error).map(|s| format!(": {s}")).unwrap_or_default();
-        tracing::warn!(%error, "The database could not serve a request: {error}{cause}");
-        let detail = "it may have been done, or not. Repeating the request with the same id or key is safe";
+        tracing::warn!(%error, "A database operation failed: {error}{cause}");
+        let detail = "the request may or may not have been applied. It is safe to repeat it with the same ID or key";
         Self::new(Kind::Storage, detail)
     }
 }
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_problem_type_is_unique_and_none_is_an_internal_error() {
+    fn problem_types_are_unique_and_never_use_status_500() {
         let words: std::collections::BTreeSet<_> = Kind::ALL.iter().map(|k| k.spec().1).collect();
         assert_eq!(words.len(), Kind::ALL.len());
         assert!(Kind::ALL.iter().all(|k| k.spec().0 != 500));

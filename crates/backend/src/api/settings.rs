@@ -1,4 +1,5 @@
-//! The configuration that kitchens follow: one document for all, one more for a kitchen that differs; replaced whole, by version.
+//! Configuration of the kitchens: one document for all, and optional ones for individual kitchens. Each has a version and is always
+//! replaced as a whole.
 
 use std::borrow::Cow;
 
@@ -20,24 +21,30 @@ use super::extract::{Id, Json, Operator};
 use super::kitchens::find;
 use super::problems::{Kind, Problem};
 
-/// A document with its version.
+/// A configuration document with its version.
 #[derive(Debug, Serialize)]
 pub struct ConfigurationView {
-    /// Counts over all documents; 0 before the first.
+    /// Version of the document; 0 if it has never been written. All documents share one version counter.
     version: u64,
-    /// What it says.
     #[serde(flatten)]
     document: Document,
 }
 
-/// By hand: the document that is flattened into it refuses unknown fields when it is written, and `version` is none of its own.
+/// Written by hand: the flattened `Document` allows no unknown fields, so the derived schema would forbid `version`.
 impl PartialSchema for ConfigurationView {
     fn schema() -> RefOr<Schema> {
-        let RefOr::T(Schema::Object(document)) = Document::schema() else { unreachable!("a struct with named fields") };
+        let RefOr::T(Schema::Object(document)) = Document::schema() else {
+            unreachable!("the schema of a struct is an object")
+        };
         let version = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0));
-        let version = version.description(Some("Counts over all documents; 0 before the first."));
+        let version = version.description(Some(
+            "Version of the document; 0 if it has never been written. All documents share one version counter.",
+        ));
         let view = ObjectBuilder::from(document).additional_properties(None::<RefOr<Schema>>);
-        view.property("version", version).required("version").description(Some("A document with its version.")).into()
+        view.property("version", version)
+            .required("version")
+            .description(Some("A configuration document with its version."))
+            .into()
     }
 }
 
@@ -51,7 +58,7 @@ impl ToSchema for ConfigurationView {
     }
 }
 
-/// `GET /v1/configuration`: what all kitchens follow.
+/// `GET /v1/configuration`: shows the configuration for all kitchens.
 #[utoipa::path(
     get,
     path = "/v1/configuration",
@@ -63,7 +70,7 @@ pub async fn show(State(backend): State<Backend>, Operator(_): Operator) -> Resu
     stored(&backend, "").await
 }
 
-/// `PUT /v1/configuration`: replaces it whole; `If-Match` with the version refuses when somebody else was first.
+/// `PUT /v1/configuration`: replaces the configuration for all kitchens. With `If-Match`, fails if the version has changed.
 #[utoipa::path(
     put,
     path = "/v1/configuration",
@@ -73,7 +80,7 @@ pub async fn show(State(backend): State<Backend>, Operator(_): Operator) -> Resu
         (
             "If-Match" = Option<String>,
             Header,
-            description = "The version that is replaced: refused when somebody else was first.",
+            description = "Version to replace. The request fails if the document has changed since.",
             pattern = "^\"?[0-9]+\"?$",
         ),
     ),
@@ -90,13 +97,13 @@ pub async fn put(
     replace(&backend, "", &headers, document).await
 }
 
-/// `GET /v1/kitchens/{id}/configuration`: what this kitchen follows beside it.
+/// `GET /v1/kitchens/{id}/configuration`: shows the configuration of a single kitchen.
 #[utoipa::path(
     get,
     path = "/v1/kitchens/{id}/configuration",
     operation_id = "show_kitchen_configuration",
     tag = "operation",
-    params(("id" = protocol::Id, Path, description = "The kitchen's id.")),
+    params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
     responses((status = 200, body = ConfigurationView)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
@@ -109,18 +116,19 @@ pub async fn show_for(
     stored(&backend, id.as_str()).await
 }
 
-/// `PUT /v1/kitchens/{id}/configuration`: goes before what is said for all, name by name.
+/// `PUT /v1/kitchens/{id}/configuration`: replaces the configuration of a single kitchen. Its recipes and settings override those for all
+/// kitchens.
 #[utoipa::path(
     put,
     path = "/v1/kitchens/{id}/configuration",
     operation_id = "put_kitchen_configuration",
     tag = "operation",
     params(
-        ("id" = protocol::Id, Path, description = "The kitchen's id."),
+        ("id" = protocol::Id, Path, description = "Kitchen ID."),
         (
             "If-Match" = Option<String>,
             Header,
-            description = "The version that is replaced: refused when somebody else was first.",
+            description = "Version to replace. The request fails if the document has changed since.",
             pattern = "^\"?[0-9]+\"?$",
         ),
     ),
@@ -158,12 +166,12 @@ async fn replace(
         .await?
     {
         Ok(version) => {
-            // Kitchens that wait are told at once.
+            // Notify waiting kitchens immediately.
             backend.refresh().await?;
             Ok(view(version, document))
         }
         Err(present) => {
-            let detail = format!("it is at version {present} now: read it, and decide anew");
+            let detail = format!("the document is now at version {present}: read it again, then repeat your change");
             Err(Problem::new(Kind::VersionChanged, detail).with("version", present))
         }
     }
@@ -172,7 +180,7 @@ async fn replace(
 fn expected(headers: &HeaderMap) -> Result<Option<u64>, Problem> {
     let Some(value) = headers.get(header::IF_MATCH) else { return Ok(None) };
     let version = value.to_str().ok().and_then(|text| text.trim().trim_matches('"').parse().ok());
-    version.map(Some).ok_or_else(|| Problem::new(Kind::BadQuery, "if-match is a version, as the etag shows it"))
+    version.map(Some).ok_or_else(|| Problem::new(Kind::BadQuery, "if-match must be a version from the etag header"))
 }
 
 fn view(version: u64, document: Document) -> Response {

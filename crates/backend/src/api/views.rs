@@ -1,4 +1,5 @@
-//! What orders and kitchens look like on the wire. Wall times are RFC 3339 in UTC, for people; spans end in `_ms`.
+//! JSON representations of orders and kitchens. Wall-clock times are in UTC, in RFC 3339 format. Fields whose names end in `_ms` are
+//! durations in milliseconds.
 
 use serde::Serialize;
 use serde_json::Value;
@@ -14,42 +15,42 @@ use brigade_web::rfc3339;
 /// An order.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct OrderView {
-    /// Its client's id for it.
+    /// ID chosen by the client.
     pub id: String,
-    /// Where it is.
+    /// Status of the order.
     pub status: State,
-    /// new, in_progress, completed or failed.
+    /// Simplified status: new, in_progress, completed or failed.
     pub classic_status: &'static str,
-    /// Whose it is, or who ended it.
+    /// Kitchen that has the order or finished it.
     pub kitchen: Option<String>,
-    /// How often it was given to a kitchen.
+    /// Number of times that the order has been assigned to a kitchen.
     pub assignment: u64,
-    /// The client has taken it back, and the kitchen may have begun.
+    /// True if the client cancelled the order when the kitchen might already have started it.
     pub cancel_requested: bool,
-    /// Why it was cancelled, failed or returned.
+    /// Reason for a cancellation, failure or return.
     pub reason: Option<String>,
     /// One recipe for each pizza.
     pub items: Vec<String>,
-    /// Higher goes first.
+    /// Priority: higher values go first.
     pub priority: i8,
-    /// As promised when it was placed.
+    /// Promised time from placing the order to delivery, in milliseconds.
     pub promise_ms: u64,
-    /// When that is over; negative once it is.
+    /// Time left until the promise is due, in milliseconds; negative if overdue.
     pub promise_in_ms: i64,
-    /// Where the client is.
+    /// Location of the client.
     pub place: Option<Place>,
-    /// Who placed it.
+    /// Name of the client that placed the order.
     pub client: String,
-    /// Grows with every change: `?after_revision=` follows the order.
+    /// Increases with every change. Use `?after_revision=` to wait for the next one.
     pub revision: u64,
-    /// When it was placed.
+    /// Time when the order was placed.
     pub placed_at: String,
-    /// When it changed last.
+    /// Time of the last change.
     pub changed_at: String,
 }
 
 impl OrderView {
-    /// The view of a row at a wall time.
+    /// Creates the view of a row. `wall` is the current wall-clock time, in milliseconds since 1970.
     pub fn of(row: &OrderRow, wall: u64) -> Self {
         let promised = row.placed_wall + row.body.promise_ms;
         Self {
@@ -76,36 +77,35 @@ impl OrderView {
 /// A page of orders, newest first.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct OrderPage {
-    /// The orders.
+    /// Orders on this page.
     pub items: Vec<OrderView>,
-    /// The cursor of the next page, if there is one.
+    /// Cursor of the next page, if there is one.
     pub next: Option<String>,
 }
 
-/// What happened to an order.
+/// One change in the history of an order.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct HistoryView {
-    /// The order's revision from here on.
+    /// Revision of the order after the change.
     pub revision: u64,
-    /// When, by the backend's wall clock.
+    /// Time of the change, according to the backend's wall clock.
     pub at: String,
-    /// So long after the order was placed.
+    /// Time between placing the order and the change, in milliseconds.
     pub after_ms: u64,
-    /// Its status from here on.
+    /// Status after the change.
     pub status: State,
-    /// Whose it is from here on.
+    /// Kitchen after the change.
     pub kitchen: Option<String>,
-    /// Under which assignment.
+    /// Assignment number after the change.
     pub assignment: u64,
-    /// What happened.
+    /// Description of the change.
     pub what: String,
-    /// Why this kitchen: its numbers, and up to five others with why not.
+    /// Why the kitchen was chosen: its estimates, and up to five other kitchens with the reason why each was not chosen.
     #[schema(value_type = Option<Object>)]
     pub why_this_kitchen: Option<Value>,
 }
 
 impl HistoryView {
-    /// The view of a line.
     pub fn of(row: &HistoryRow, placed_wall: u64) -> Self {
         Self {
             revision: row.revision,
@@ -120,12 +120,15 @@ impl HistoryView {
     }
 }
 
-/// One message of an order's stream, for the description.
+/// One message in an order's event stream, for the OpenAPI description.
 pub enum HistoryMessage {}
 
 impl PartialSchema for HistoryMessage {
     fn schema() -> RefOr<Schema> {
-        brigade_web::stream_message(HistoryView::name(), "A revision of the order: `Last-Event-ID` goes on behind it.")
+        brigade_web::stream_message(
+            HistoryView::name(),
+            "Revision of the order. Send it as `Last-Event-ID` to resume after this message.",
+        )
     }
 }
 
@@ -139,37 +142,36 @@ impl ToSchema for HistoryMessage {
 /// A kitchen.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct KitchenView {
-    /// Its id.
+    /// ID of the kitchen.
     pub id: String,
-    /// Its name.
+    /// Display name.
     pub name: String,
-    /// Where it is.
+    /// Location of the kitchen.
     pub place: Option<Place>,
-    /// Who opens the connection.
+    /// Which side opens the connection.
     pub mode: Mode,
-    /// Where its replicas are, for poll.
+    /// Addresses of the kitchen's replicas, for mode `poll`.
     pub urls: Vec<String>,
-    /// How it stands, as the backend sees it.
+    /// Status of the kitchen, as seen by the backend.
     pub status: KitchenState,
-    /// Last contact, by the backend's wall clock; none before the first.
+    /// Time of the last contact, according to the backend's wall clock; null before the first contact.
     pub last_contact_at: Option<String>,
-    /// How it said it is: capacity, queue, rate, efficiency, quotes, statistics.
+    /// Latest report of the kitchen: capacity, queue, throughput, quotes and statistics.
     #[schema(value_type = Option<Object>)]
     pub report: Option<Value>,
-    /// What it makes, in percent of what its line could keep up.
+    /// Current throughput, as a percentage of the kitchen's maximum.
     pub efficiency_pct: Option<u64>,
-    /// Escalations that nobody has seen.
+    /// Number of escalations that have not been acknowledged.
     pub open_escalations: u64,
-    /// The configuration's version that it follows.
+    /// Configuration version that the kitchen is using.
     pub configuration: u64,
-    /// The one that it should follow.
+    /// Configuration version that the kitchen should use.
     pub configuration_wanted: u64,
-    /// Why it refused a part of it.
+    /// Why the kitchen rejected part of the configuration.
     pub configuration_refused: Option<String>,
 }
 
 impl KitchenView {
-    /// The view of a row.
     pub fn of(row: &KitchenRow, status: KitchenState, wanted: u64, open_escalations: u64) -> Self {
         let report = row.report.as_ref();
         let rates = report.and_then(|r| r.rate_milli_per_hour.zip(r.limit_milli_per_hour));
@@ -192,29 +194,28 @@ impl KitchenView {
     }
 }
 
-/// A line of a kitchen's log.
+/// A line from a kitchen's log.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct LogView {
-    /// Its number here: `?after=` goes on behind it.
+    /// Sequence number in the backend. `?after=` returns the lines after it.
     pub seq: u64,
-    /// Whose it is.
+    /// ID of the kitchen.
     pub kitchen: String,
-    /// The kitchen's log index.
+    /// Index in the kitchen's Raft log.
     pub index: u64,
-    /// When, by the kitchen's wall clock.
+    /// Time of the event, according to the kitchen's wall clock.
     pub at: String,
-    /// What happened, in one word.
+    /// Event name.
     pub event: String,
-    /// The order.
+    /// Order ID, if the line is about an order.
     pub order: Option<String>,
-    /// The device.
+    /// Device ID, if the line is about a device.
     pub device: Option<String>,
-    /// The rest.
+    /// Description of the event.
     pub text: String,
 }
 
 impl LogView {
-    /// The view of a line.
     pub fn of(stored: StoredLine) -> Self {
         let line = stored.line;
         Self {
@@ -233,24 +234,23 @@ impl LogView {
 /// A device that failed too often.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct EscalationView {
-    /// Its number here.
+    /// Number of the escalation.
     pub id: u64,
-    /// Where.
+    /// ID of the kitchen.
     pub kitchen: String,
-    /// Which device.
+    /// ID of the device.
     pub device: String,
-    /// So many failures …
+    /// Number of failures.
     pub failures: u64,
-    /// … within so many milliseconds.
+    /// Period in which the failures happened, in milliseconds.
     pub within_ms: u64,
-    /// When it came, by the backend's wall clock.
+    /// Time when the backend received the escalation, according to the backend's wall clock.
     pub at: String,
-    /// Who has seen it.
+    /// Name of the person who acknowledged it.
     pub acknowledged_by: Option<String>,
 }
 
 impl EscalationView {
-    /// The view of an escalation.
     pub fn of(escalation: Escalation) -> Self {
         Self {
             id: escalation.seq,

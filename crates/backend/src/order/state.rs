@@ -1,36 +1,36 @@
-//! The states of an order, their words on the wire and in the database, and the four classic statuses.
+//! The states of an order, their names on the wire and in the database, and the four classic statuses.
 
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// The state of an order. They are in the order of its life, so that what comes late is seen as late.
+/// State of an order. The variants are sorted by progress, so that outdated reports can be recognized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum State {
-    /// Accepted, and with no kitchen at present.
+    /// The order currently has no kitchen.
     Waiting,
-    /// Given to a kitchen that has not confirmed it.
+    /// The order is assigned to a kitchen that has not confirmed it yet.
     Assigned,
-    /// In the kitchen's state, not begun.
+    /// The kitchen has stored the order and has not started it.
     Accepted,
-    /// The kitchen is about to begin it: from here on no other kitchen may.
+    /// The kitchen is about to start the order. The backend can no longer move it to another kitchen.
     Starting,
-    /// At least one pizza is begun.
+    /// At least one pizza has been started.
     InProgress,
-    /// All packed.
+    /// All pizzas are packed.
     Ready,
-    /// Handed out.
+    /// The order has been handed out.
     Collected,
-    /// Cancelled.
+    /// The order was cancelled.
     Cancelled,
-    /// It can't be made: a person decided so, or the policy for what was begun out of reach.
+    /// The order failed in its kitchen, or was given up because the kitchen was unreachable.
     Failed,
 }
 
 impl State {
-    /// Every state, in the order of an order's life.
+    /// All states, sorted by progress.
     pub const ALL: [Self; 9] = [
         Self::Waiting,
         Self::Assigned,
@@ -43,7 +43,7 @@ impl State {
         Self::Failed,
     ];
 
-    /// The word on the wire and in the database.
+    /// Returns the name used on the wire and in the database.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Waiting => "WAITING",
@@ -58,7 +58,7 @@ impl State {
         }
     }
 
-    /// One of the four classic statuses.
+    /// Returns the classic status: new, in_progress, completed or failed.
     pub fn classic(self) -> &'static str {
         match self {
             Self::Waiting | Self::Assigned | Self::Accepted => "new",
@@ -68,7 +68,7 @@ impl State {
         }
     }
 
-    /// True while a kitchen still has work with it, or must be found.
+    /// Returns true if the order has not been finished, cancelled or given up.
     pub fn is_open(self) -> bool {
         match self {
             Self::Waiting | Self::Assigned | Self::Accepted | Self::Starting | Self::InProgress => true,
@@ -87,6 +87,6 @@ impl FromStr for State {
     type Err = String;
     fn from_str(text: &str) -> Result<Self, String> {
         let words = || Self::ALL.map(Self::as_str).join(", ");
-        Self::ALL.into_iter().find(|s| s.as_str() == text).ok_or_else(|| format!("{text:?} is none of {}", words()))
+        Self::ALL.into_iter().find(|s| s.as_str() == text).ok_or_else(|| format!("{text:?} is not one of {}", words()))
     }
 }

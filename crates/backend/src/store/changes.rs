@@ -1,4 +1,4 @@
-//! What other instances must notice: a line for each kitchen and order that changed, in the transaction that changed them.
+//! Notifications for other instances: one row for each changed kitchen and order, written in the same transaction as the change.
 
 use sqlx::AnyConnection;
 
@@ -7,21 +7,21 @@ use brigade_protocol::Id;
 use super::{Error, Store, int, number, text};
 
 impl Store {
-    /// Changes behind `after`: number, kitchen and order, in the order of their numbers.
+    /// Returns the number, kitchen and order of each change after number `after`, in ascending order.
     pub async fn changes(&self, after: u64) -> Result<Vec<(u64, String, String)>, Error> {
         let sql = "SELECT seq, kitchen, order_id FROM changes WHERE seq > $1 ORDER BY seq LIMIT 10000";
         let rows = sqlx::query(sql).bind(int(after)).fetch_all(&self.read).await?;
         rows.iter().map(|row| Ok((number(row, "seq")?, text(row, "kitchen")?, text(row, "order_id")?))).collect()
     }
 
-    /// The number of the last change.
+    /// Returns the number of the last change, or 0.
     pub async fn last_change(&self) -> Result<u64, Error> {
         let sql = "SELECT CAST(COALESCE(MAX(seq), 0) AS BIGINT) AS seq FROM changes";
         number(&sqlx::query(sql).fetch_one(&self.read).await?, "seq")
     }
 }
 
-/// Tells other instances that something changed for these kitchens, and for who follows the order.
+/// Notifies other instances that an order has changed, and which kitchens are affected.
 pub(super) async fn note(
     connection: &mut AnyConnection,
     kitchens: impl Iterator<Item = &Id>,
@@ -49,7 +49,7 @@ pub(super) async fn add_change(
     Ok(())
 }
 
-/// Forgets changes that every instance has noticed long ago.
+/// Deletes old changes. Every instance has already read them.
 pub async fn prune_changes(connection: &mut AnyConnection, before_wall: u64) -> Result<u64, Error> {
     let done = sqlx::query("DELETE FROM changes WHERE wall < $1").bind(int(before_wall)).execute(connection).await?;
     Ok(done.rows_affected())

@@ -1,5 +1,5 @@
-//! Which instance polls a kitchen. A claim is taken over by who has watched its beat stand still, as with a kitchen's lease; two pollers
-//! at once would do no harm, as exchanges are serialised by the kitchen's row.
+//! Claims determine which instance polls a kitchen. If an instance stops renewing its claim, another one takes it over. It would do no harm if
+//! two instances polled the same kitchen, because the kitchen's row serializes the exchanges.
 
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
@@ -8,14 +8,13 @@ use brigade_protocol::Id;
 
 use super::{Error, Store, id, int, number, text};
 
-/// A claim as the database has it.
+/// A row of the table `claims`.
 #[derive(Clone, Debug)]
 pub struct Claim {
-    /// The kitchen.
     pub kitchen: Id,
-    /// Who polls it.
+    /// ID of the instance that polls the kitchen.
     pub instance: String,
-    /// Raised by it as long as it lives.
+    /// Incremented each time that instance renews the claim.
     pub beat: u64,
 }
 
@@ -25,13 +24,14 @@ fn claim_of(row: &AnyRow) -> Result<Claim, Error> {
 }
 
 impl Store {
-    /// All claims.
+    /// Returns all claims.
     pub async fn claims(&self) -> Result<Vec<Claim>, Error> {
         sqlx::query("SELECT * FROM claims").fetch_all(&self.read).await?.iter().map(claim_of).collect()
     }
 }
 
-/// Claims a kitchen that nobody had, or whose claim still has the beat that was watched. False if another instance was first.
+/// Claims a kitchen that has no claim, or takes over an existing claim if its beat is still `seen_beat`. Returns false if another instance was
+/// faster.
 pub async fn claim(
     connection: &mut AnyConnection,
     kitchen: &Id,
@@ -52,8 +52,8 @@ pub async fn claim(
     Ok(done.rows_affected() == 1)
 }
 
-/// Raises the beats of all claims of an instance.
-pub async fn raise_claims(connection: &mut AnyConnection, instance: &str) -> Result<(), Error> {
+/// Renews all claims that an instance holds, by incrementing their beats.
+pub async fn renew_claims(connection: &mut AnyConnection, instance: &str) -> Result<(), Error> {
     sqlx::query("UPDATE claims SET beat = beat + 1 WHERE instance = $1").bind(instance).execute(connection).await?;
     Ok(())
 }

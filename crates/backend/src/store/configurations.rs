@@ -1,21 +1,20 @@
-//! What kitchens follow: one document for all, and one more for each kitchen that differs. Versions count over all of them.
+//! Configurations: one document for all kitchens, and optional ones for individual kitchens. All documents share one version counter.
 
 use sqlx::AnyConnection;
 
 use super::{Error, Store, int, json, number, text, to_json};
 use crate::configuration::Document;
 
-/// A document as the database has it.
+/// A row of the table `configurations`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StoredConfiguration {
-    /// Over all documents; 0 before the first.
+    /// Version of the document; 0 if it has never been written.
     pub version: u64,
-    /// What it says.
     pub document: Document,
 }
 
 impl Store {
-    /// The document for all (`""`), or that of a kitchen.
+    /// Returns the document for one kitchen, or for all kitchens if `kitchen` is empty.
     pub async fn configuration(&self, kitchen: &str) -> Result<StoredConfiguration, Error> {
         let sql = "SELECT version, body FROM configurations WHERE kitchen = $1";
         let row = sqlx::query(sql).bind(kitchen).fetch_optional(&self.read).await?;
@@ -25,14 +24,14 @@ impl Store {
         })
     }
 
-    /// The newest version of each document, by kitchen; `""` is for all.
+    /// Returns the kitchen and version of each document. The kitchen is `""` for the document that applies to all kitchens.
     pub async fn configuration_versions(&self) -> Result<Vec<(String, u64)>, Error> {
         let rows = sqlx::query("SELECT kitchen, version FROM configurations").fetch_all(&self.read).await?;
         rows.iter().map(|row| Ok((text(row, "kitchen")?, number(row, "version")?))).collect()
     }
 }
 
-/// Replaces a document whole, if its version is still the one expected. The new version, or the one that is there.
+/// Replaces a document if it still has the expected version, and returns the new version. Otherwise, returns the current version as an error.
 pub async fn put_configuration(
     connection: &mut AnyConnection,
     kitchen: &str,
@@ -40,7 +39,7 @@ pub async fn put_configuration(
     expected: Option<u64>,
     wall: u64,
 ) -> Result<Result<u64, u64>, Error> {
-    // Locks all versions, so that two documents never get the same one.
+    // Lock all rows, so that two documents never get the same version.
     sqlx::query("UPDATE configurations SET version = version").execute(&mut *connection).await?;
     let sql = "SELECT CAST(COALESCE(MAX(version), 0) AS BIGINT) AS newest, \
                CAST(COALESCE(MAX(CASE WHEN kitchen = $1 THEN version ELSE 0 END), 0) AS BIGINT) AS version FROM configurations";

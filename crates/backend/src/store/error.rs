@@ -1,25 +1,25 @@
-//! What can go wrong with the database.
+//! Database errors.
 
-/// Why the database did not do as asked.
+/// Why a database operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// It can't be opened.
+    /// The database can't be opened.
     #[error("the database can't be opened")]
     Open(#[source] sqlx::Error),
-    /// Its tables can't be brought up to date.
-    #[error("the database's tables can't be brought up to date")]
+    /// The schema can't be migrated.
+    #[error("the database schema can't be migrated")]
     Migrate(#[source] sqlx::migrate::MigrateError),
-    /// It did not answer, or refused a statement.
-    #[error("the database did not do as asked")]
+    /// The database did not respond, or rejected a statement.
+    #[error("the database operation failed")]
     Database(#[from] sqlx::Error),
-    /// The transaction that held several jobs was not committed.
+    /// The transaction that contained the job was not committed.
     #[error("the transaction was not committed: {0}")]
     Commit(String),
-    /// A row holds what this program never writes.
-    #[error("the database holds what can't be: {0}")]
+    /// A row contains a value that this program never writes.
+    #[error("the database contains an invalid value: {0}")]
     Content(String),
-    /// Another one changed the row first, again and again.
-    #[error("others changed the same row again and again")]
+    /// Other writers changed the same row on every attempt.
+    #[error("other writers kept changing the same row: try again")]
     Contention,
 }
 

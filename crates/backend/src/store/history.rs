@@ -1,4 +1,4 @@
-//! What happened to each order: one line a change, kept with it in the same transaction.
+//! The history of orders: one row for each change, written in the same transaction as the change.
 
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
@@ -10,27 +10,27 @@ use brigade_protocol::Id;
 use super::orders::{Change, word};
 use super::{Error, Store, int, json, maybe_id, number, text, to_json};
 
-/// One line of an order's history.
+/// A row of an order's history.
 #[derive(Clone, Debug)]
 pub struct HistoryRow {
-    /// The order's revision from here on.
+    /// Revision of the order after the change.
     pub revision: u64,
-    /// Wall time in milliseconds since 1970.
+    /// Wall-clock time of the change, in milliseconds since 1970.
     pub wall: u64,
-    /// Its state from here on.
+    /// State after the change.
     pub state: State,
-    /// Whose it is from here on.
+    /// Kitchen after the change.
     pub kitchen: Option<Id>,
-    /// Under which assignment.
+    /// Assignment number after the change.
     pub assignment: u64,
-    /// What happened.
+    /// Human-readable description of the change.
     pub what: String,
-    /// Why this kitchen.
+    /// Why this kitchen was chosen.
     pub why: Option<Explanation>,
 }
 
 impl Store {
-    /// What happened to an order, oldest first.
+    /// Returns the history of an order, oldest first.
     pub async fn history(&self, order: &Id) -> Result<Vec<HistoryRow>, Error> {
         let sql = "SELECT * FROM history WHERE order_id = $1 ORDER BY revision";
         let rows = sqlx::query(sql).bind(order.as_str()).fetch_all(&self.read).await?;
@@ -47,11 +47,10 @@ fn history_of(row: &AnyRow) -> Result<HistoryRow, Error> {
         kitchen: maybe_id(&text(row, "kitchen")?)?,
         assignment: number(row, "assignment")?,
         what: text(row, "what")?,
-        why: if why.is_empty() { None } else { Some(json(&why, "why this kitchen")?) },
+        why: if why.is_empty() { None } else { Some(json(&why, "an explanation")?) },
     })
 }
 
-/// Adds a line.
 pub(super) async fn add_history(
     connection: &mut AnyConnection,
     order: &Id,

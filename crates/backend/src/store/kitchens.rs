@@ -1,4 +1,4 @@
-//! Rows of kitchens: who they are, how they were when they last said so, and the beat that each exchange raises.
+//! Kitchens: their registration, their latest report, and the exchange counter (`beat`).
 
 use serde::{Deserialize, Serialize};
 use sqlx::AnyConnection;
@@ -10,41 +10,40 @@ use brigade_protocol::exchange::Report;
 
 use super::{Error, Store, flag, id, int, json, number, text, to_json};
 
-/// Stands for "no place is known".
+/// Marks an unknown location. No valid coordinate is this large.
 const NOWHERE_E6: i64 = 200_000_000;
 
-/// Who a kitchen is, as the operator registered it.
+/// Registration of a kitchen, as entered by an operator.
 #[derive(Clone, PartialEq)]
 pub struct Registration {
-    /// Its id.
     pub id: Id,
-    /// Its name for people.
+    /// Display name.
     pub name: String,
-    /// Where it is.
+    /// Location.
     pub place: Option<Place>,
-    /// Who opens the connection.
+    /// Side that opens the connection.
     pub mode: Mode,
-    /// `http://host:port` of its replicas, for poll.
+    /// Addresses of the kitchen's replicas for poll mode, as `http://host:port`.
     pub urls: Vec<String>,
-    /// What the backend shows the kitchen, for poll; empty for none.
+    /// Token that the backend sends to the kitchen in poll mode; empty if there is none.
     pub api_token: String,
 }
 
-/// Without the token.
+/// Omits the token, so that it never appears in logs.
 impl std::fmt::Debug for Registration {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Registration({} {:?} {:?} {:?} {:?})", self.id, self.name, self.place, self.mode, self.urls)
     }
 }
 
-/// Who opens the connection.
+/// Which side opens the connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Mode {
-    /// The kitchen does.
+    /// The kitchen calls the backend.
     #[default]
     Pull,
-    /// The backend does.
+    /// The backend calls the kitchen.
     Poll,
 }
 
@@ -57,58 +56,56 @@ impl Mode {
     }
 }
 
-/// A kitchen as the database has it.
+/// A row of the table `kitchens`.
 #[derive(Clone, Debug)]
 pub struct KitchenRow {
-    /// Who it is.
     pub registration: Registration,
-    /// Raised by every exchange.
+    /// Incremented by every exchange.
     pub beat: u64,
-    /// The longest lease that was ever granted, in milliseconds.
+    /// Longest lease ever granted to the kitchen, in milliseconds.
     pub lease_ms: u64,
-    /// Grows when what stands below, or the registration, changes.
+    /// Incremented when the registration or one of the fields below changes.
     pub stamp: u64,
-    /// Names the numbering of its outcomes.
+    /// Identifies the series in which the kitchen's outcomes are numbered.
     pub series: String,
-    /// Outcomes up to here are kept.
+    /// Number of the last outcome stored.
     pub cursor: u64,
-    /// Log lines up to here are kept.
+    /// Index of the last log line stored.
     pub logs_cursor: u64,
-    /// How it is; none before it first said so.
+    /// Latest report. None before the first one.
     pub report: Option<Report>,
-    /// The recipes of its last report that had any.
+    /// Recipes in the last report that contained any.
     pub menu: Vec<Id>,
-    /// The backend's wall time of the last contact, in milliseconds since 1970; 0 before the first.
+    /// Wall-clock time of the last contact, in milliseconds since 1970; 0 before the first contact.
     pub contact_wall: u64,
-    /// The configuration's version that it follows.
+    /// Configuration version that the kitchen is using.
     pub configuration: u64,
-    /// Why it refused a part of that.
+    /// Why the kitchen rejected part of that version; empty if it accepted everything.
     pub configuration_refused: String,
 }
 
-/// What is looked at every second.
+/// The part of a kitchen's row that the keeper reads every second.
 #[derive(Clone, Debug)]
 pub struct Beat {
-    /// Which kitchen.
     pub id: Id,
-    /// Raised by every exchange.
+    /// Incremented by every exchange.
     pub beat: u64,
-    /// The longest lease that was ever granted, in milliseconds.
+    /// Longest lease ever granted to the kitchen, in milliseconds.
     pub lease_ms: u64,
-    /// Tells whether the rest has changed.
+    /// If this has changed, the other columns may have changed too.
     pub stamp: u64,
-    /// The backend's wall time of the last contact.
+    /// Wall-clock time of the last contact, in milliseconds since 1970.
     pub contact_wall: u64,
-    /// It is off the list; its lease still has to end before its orders can go elsewhere.
+    /// True if the kitchen was retired. Its lease must still expire before its orders can move.
     pub is_retired: bool,
 }
 
-/// A place in millionths of a degree.
+/// Converts a place to millionths of a degree.
 pub fn place_e6(place: Option<Place>) -> (i64, i64) {
     place.map_or((NOWHERE_E6, NOWHERE_E6), |p| ((p.lat * 1e6).round() as i64, (p.lon * 1e6).round() as i64))
 }
 
-/// The place of millionths of a degree.
+/// Converts millionths of a degree to a place.
 pub fn place_of(lat_e6: i64, lon_e6: i64) -> Option<Place> {
     (lat_e6 != NOWHERE_E6).then(|| Place { lat: lat_e6 as f64 / 1e6, lon: lon_e6 as f64 / 1e6 })
 }
@@ -141,20 +138,20 @@ fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
 }
 
 impl Store {
-    /// Every kitchen that is not retired.
+    /// Returns all kitchens that are not retired.
     pub async fn kitchens(&self) -> Result<Vec<KitchenRow>, Error> {
         let rows = sqlx::query("SELECT * FROM kitchens WHERE retired = 0 ORDER BY id").fetch_all(&self.read).await?;
         rows.iter().map(kitchen_of).collect()
     }
 
-    /// One kitchen that is not retired.
+    /// Returns one kitchen, unless it is retired.
     pub async fn kitchen(&self, kitchen: &Id) -> Result<Option<KitchenRow>, Error> {
         let sql = "SELECT * FROM kitchens WHERE id = $1 AND retired = 0";
         let row = sqlx::query(sql).bind(kitchen.as_str()).fetch_optional(&self.read).await?;
         row.as_ref().map(kitchen_of).transpose()
     }
 
-    /// The beats of every kitchen that ever was.
+    /// Returns the exchange counters of all kitchens, including retired ones.
     pub async fn beats(&self) -> Result<Vec<Beat>, Error> {
         let sql = "SELECT id, beat, lease_ms, stamp, contact_wall, retired FROM kitchens";
         let rows = sqlx::query(sql).fetch_all(&self.read).await?;
@@ -172,8 +169,8 @@ impl Store {
     }
 }
 
-/// Adds a kitchen, or changes who it is. What it reported, and what it holds, stays; the numbering of its outcomes is taken anew, which is
-/// the way out after either side was restored from a backup. True if it is new.
+/// Adds a kitchen, or updates its registration. The kitchen keeps its report and its orders. Its next request starts a new series of
+/// outcomes, which repairs the exchange after either side has been restored from a backup. Returns true if the kitchen is new or was retired.
 pub async fn put_kitchen(connection: &mut AnyConnection, new: &Registration) -> Result<bool, Error> {
     let known = sqlx::query("SELECT retired FROM kitchens WHERE id = $1").bind(new.id.as_str());
     let known = known.fetch_optional(&mut *connection).await?;
@@ -190,21 +187,21 @@ pub async fn put_kitchen(connection: &mut AnyConnection, new: &Registration) -> 
     Ok(is_new)
 }
 
-/// Takes a kitchen off the list. Its orders stay with it until its lease is over.
+/// Retires a kitchen. The kitchen keeps its orders until its lease expires. Returns false if there is no such kitchen.
 pub async fn retire_kitchen(connection: &mut AnyConnection, kitchen: &Id) -> Result<bool, Error> {
     let sql = "UPDATE kitchens SET retired = 1, stamp = stamp + 1 WHERE id = $1 AND retired = 0";
     Ok(sqlx::query(sql).bind(kitchen.as_str()).execute(connection).await?.rows_affected() == 1)
 }
 
-/// Raises the beat, which takes the row's lock until the transaction ends, and returns the row. The first thing that an exchange does:
-/// whoever wants to move this kitchen's orders must find the beat as it was.
-pub async fn raise_beat(
+/// Increments the kitchen's exchange counter and returns the kitchen's row, which stays locked until the transaction ends. Every exchange
+/// does this first. A concurrent transaction that tries to move the kitchen's orders then finds a changed counter and gives up.
+pub async fn increment_beat(
     connection: &mut AnyConnection,
     kitchen: &Id,
     lease_ms: u64,
     wall: u64,
 ) -> Result<Option<KitchenRow>, Error> {
-    // The longest lease stands: an answer that granted it may be on its way still.
+    // Keep the longest lease, because the answer that granted it may not have reached the kitchen yet.
     let sql = "UPDATE kitchens SET beat = beat + 1, lease_ms = CASE WHEN lease_ms < $1 THEN $1 ELSE lease_ms END, contact_wall = $2 \
                WHERE id = $3 AND retired = 0";
     let query = sqlx::query(sql).bind(int(lease_ms)).bind(int(wall)).bind(kitchen.as_str());
@@ -215,14 +212,14 @@ pub async fn raise_beat(
     kitchen_of(&row).map(Some)
 }
 
-/// Takes the row's lock if the kitchen's beat is still the one that was watched. False: it has made contact since.
-pub async fn hold_still(connection: &mut AnyConnection, kitchen: &Id, beat: u64) -> Result<bool, Error> {
+/// Locks the kitchen's row if the exchange counter is still `beat`. Returns false if the kitchen has made contact since.
+pub async fn lock_at_beat(connection: &mut AnyConnection, kitchen: &Id, beat: u64) -> Result<bool, Error> {
     let sql = "UPDATE kitchens SET beat = beat WHERE id = $1 AND beat = $2";
     let done = sqlx::query(sql).bind(kitchen.as_str()).bind(int(beat)).execute(connection).await?;
     Ok(done.rows_affected() == 1)
 }
 
-/// Writes what an exchange brought: cursors, report, configuration. The row is locked by `raise_beat`.
+/// Stores the results of an exchange: cursors, report and configuration. The row is already locked by `increment_beat`.
 pub async fn save_kitchen(connection: &mut AnyConnection, row: &KitchenRow) -> Result<(), Error> {
     let sql = "UPDATE kitchens SET stamp = $1, series = $2, cursor = $3, logs_cursor = $4, report = $5, menu = $6, \
                configuration = $7, configuration_refused = $8 WHERE id = $9";

@@ -1,4 +1,4 @@
-//! What kitchens tell about themselves, for people: log lines and escalations.
+//! Log lines and escalations reported by kitchens. They are stored for people to read; the backend does not act on them.
 
 use std::collections::BTreeMap;
 
@@ -11,56 +11,53 @@ use brigade_protocol::exchange::LogLine;
 
 use super::{Error, Store, id, int, number, text};
 
-/// Which lines are asked for, oldest first.
+/// Filter for log lines, which are returned oldest first.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct LogFilter {
-    /// Of this kitchen.
+    /// Only lines from this kitchen.
     #[serde(default)]
     pub kitchen: String,
-    /// About this order.
+    /// Only lines about this order.
     #[serde(default)]
     pub order: String,
-    /// About this device.
+    /// Only lines about this device.
     #[serde(default)]
     pub device: String,
-    /// Behind this number.
+    /// Only lines after this number. Use `next` from the previous page.
     #[serde(default)]
     pub after: u64,
-    /// So many at most: 1 to 1000.
+    /// Maximum number of lines, 1 to 1000; the default is 100.
     #[serde(default)]
     #[param(minimum = 1, maximum = 1_000)]
     pub limit: Option<u32>,
 }
 
-/// A line as the database has it.
+/// A row of the table `logs`.
 #[derive(Clone, Debug)]
 pub struct StoredLine {
-    /// Its number in this database.
+    /// Sequence number in this database.
     pub seq: u64,
-    /// Whose it is.
     pub kitchen: Id,
-    /// What it says.
     pub line: LogLine,
 }
 
 /// A device that failed too often.
 #[derive(Clone, Debug)]
 pub struct Escalation {
-    /// Its number in this database.
+    /// Sequence number in this database.
     pub seq: u64,
-    /// Where.
     pub kitchen: Id,
-    /// Which device.
+    /// ID of the device.
     pub device: String,
-    /// So many failures …
+    /// Number of failures.
     pub failures: u64,
-    /// … within so many milliseconds.
+    /// Period in which the failures happened, in milliseconds.
     pub within_ms: u64,
-    /// The backend's wall time when it came, in milliseconds since 1970.
+    /// Wall-clock time when the backend received the escalation, in milliseconds since 1970.
     pub wall: u64,
-    /// Who has seen it; empty for nobody.
+    /// Name of the person who acknowledged it; empty if open.
     pub acknowledged_by: String,
 }
 
@@ -90,7 +87,7 @@ fn escalation_of(row: &AnyRow) -> Result<Escalation, Error> {
 }
 
 impl Store {
-    /// Log lines, oldest first.
+    /// Returns log lines, oldest first.
     pub async fn logs(&self, filter: &LogFilter) -> Result<Vec<StoredLine>, Error> {
         let sql = "SELECT * FROM logs WHERE seq > $1 AND ($2 = '' OR kitchen = $2) AND ($3 = '' OR order_id = $3) \
                    AND ($4 = '' OR device = $4) ORDER BY seq LIMIT $5";
@@ -99,14 +96,14 @@ impl Store {
         query.fetch_all(&self.read).await?.iter().map(line_of).collect()
     }
 
-    /// The latest escalations, newest first.
+    /// Returns the latest escalations, newest first.
     pub async fn escalations(&self, limit: u32) -> Result<Vec<Escalation>, Error> {
         let sql = "SELECT * FROM escalations ORDER BY seq DESC LIMIT $1";
         let rows = sqlx::query(sql).bind(i64::from(limit)).fetch_all(&self.read).await?;
         rows.iter().map(escalation_of).collect()
     }
 
-    /// How many escalations of each kitchen nobody has seen.
+    /// Returns the number of unacknowledged escalations of each kitchen.
     pub async fn open_escalations(&self) -> Result<BTreeMap<Id, u64>, Error> {
         let sql = "SELECT kitchen, CAST(COUNT(*) AS BIGINT) AS open FROM escalations WHERE acknowledged_by = '' GROUP BY kitchen";
         let rows = sqlx::query(sql).fetch_all(&self.read).await?;
@@ -114,10 +111,10 @@ impl Store {
     }
 }
 
-/// Lines in one statement: a way to the database for each would make 500 of them long.
+/// Maximum number of lines inserted by one statement. Inserting 500 lines one by one would take too many round trips.
 const LINES: usize = 50;
 
-/// Keeps lines.
+/// Stores log lines.
 pub async fn add_logs(
     connection: &mut AnyConnection,
     kitchen: &Id,
@@ -144,7 +141,7 @@ pub async fn add_logs(
     Ok(())
 }
 
-/// Keeps an escalation.
+/// Stores an escalation.
 pub async fn add_escalation(
     connection: &mut AnyConnection,
     kitchen: &Id,
@@ -158,7 +155,7 @@ pub async fn add_escalation(
     Ok(())
 }
 
-/// Notes who has seen an escalation; the first one stays. None if there is no such escalation.
+/// Records who acknowledged an escalation. Later acknowledgements change nothing. Returns None if the escalation does not exist.
 pub async fn acknowledge(
     connection: &mut AnyConnection,
     seq: u64,
@@ -172,7 +169,7 @@ pub async fn acknowledge(
     row.as_ref().map(escalation_of).transpose()
 }
 
-/// Forgets old lines.
+/// Deletes old log lines.
 pub async fn prune_logs(connection: &mut AnyConnection, before_wall: u64) -> Result<u64, Error> {
     let done =
         sqlx::query("DELETE FROM logs WHERE received_wall < $1").bind(int(before_wall)).execute(connection).await?;

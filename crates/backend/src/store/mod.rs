@@ -1,7 +1,7 @@
-//! The database: SQLite or PostgreSQL through one driver, the same statements for both. The only place that names sqlx.
+//! The database: SQLite or PostgreSQL, accessed with the same driver and the same statements. Only this module uses sqlx.
 //!
-//! Every write is a job that runs inside a transaction (`Store::write`). What must hold between two instances is held by the statements
-//! themselves: compare-and-set on a revision, and the row lock of a kitchen. Nothing here decides about orders.
+//! Every write is a job that runs inside a transaction (`Store::write`). Two mechanisms keep the instances consistent: compare-and-set on
+//! revisions, and a lock on the kitchen's row. This module makes no decisions about orders.
 
 mod changes;
 mod claims;
@@ -22,12 +22,12 @@ use sqlx::{AnyConnection, AnyPool, Executor, Row};
 use super::options::Options;
 
 pub use changes::prune_changes;
-pub use claims::{Claim, claim, raise_claims};
+pub use claims::{Claim, claim, renew_claims};
 pub use configurations::{StoredConfiguration, put_configuration};
 pub use error::Error;
 pub use history::HistoryRow;
 pub use kitchens::{
-    Beat, KitchenRow, Mode, Registration, hold_still, put_kitchen, raise_beat, retire_kitchen, save_kitchen,
+    Beat, KitchenRow, Mode, Registration, increment_beat, lock_at_beat, put_kitchen, retire_kitchen, save_kitchen,
 };
 pub use logs::{Escalation, LogFilter, StoredLine, acknowledge, add_escalation, add_logs, prune_logs};
 pub use orders::{Change, NewOrder, OrderFilter, OrderRow, change_order, insert_order, order_in};
@@ -36,10 +36,10 @@ pub use tokens::{Holder, Role, add_token, new_token, remove_tokens};
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;
 
-/// The schema's parts, in order; never edited once released.
+/// Schema migrations, in order. Never edit a migration that has been released.
 const MIGRATIONS: [(&str, &str); 1] = [("the tables", include_str!("schema.sql"))];
 
-/// The database. Clones share it.
+/// The database. Clones share its connections.
 #[derive(Clone)]
 pub struct Store {
     read: AnyPool,
@@ -48,14 +48,14 @@ pub struct Store {
 
 #[derive(Clone)]
 enum Write {
-    /// One writer task, which commits what has gathered in one transaction: an fsync costs more than all its statements.
+    /// A single writer task that commits several jobs in one transaction, because an fsync costs more than all their statements.
     Grouped(writer::Writer),
-    /// PostgreSQL groups commits by itself.
+    /// A connection pool. PostgreSQL groups commits by itself.
     Pool(AnyPool),
 }
 
 impl Store {
-    /// Opens the database and brings its tables up to date.
+    /// Opens the database and migrates its schema.
     pub async fn open(options: &Options) -> Result<Self, Error> {
         sqlx::any::install_default_drivers();
         if options.is_postgres() {
@@ -71,7 +71,7 @@ impl Store {
         Ok(Self { read, write: Write::Grouped(writer::Writer::start(one)) })
     }
 
-    /// Runs the job inside a transaction, and returns once that is durable. An error undoes the job.
+    /// Runs the job inside a transaction, and returns once its changes are durable. If the job fails, they are rolled back.
     pub async fn write<T, F>(&self, job: F) -> Result<T, Error>
     where
         T: Send + 'static,
@@ -85,7 +85,7 @@ impl Store {
                 if result.is_ok() {
                     transaction.commit().await?;
                 } else {
-                    // A failure to undo ends the connection, which undoes as well.
+                    // If the rollback fails, the connection is closed, which also rolls back.
                     drop(transaction.rollback().await);
                 }
                 result
@@ -93,13 +93,13 @@ impl Store {
         }
     }
 
-    /// True if the database answers readers, and takes transactions.
+    /// Returns true if the database can serve reads and writes.
     pub async fn is_up(&self) -> bool {
         let reads = sqlx::query("SELECT 1 AS one").fetch_one(&self.read).await.is_ok();
         reads && self.write(|_| Box::pin(async { Ok(()) })).await.is_ok()
     }
 
-    /// How often to look for what other instances changed, in milliseconds. A SQLite file has one instance.
+    /// Returns the interval between checks for changes by other instances, in milliseconds. A SQLite file is used by only one instance.
     pub fn look_every_ms(&self) -> u64 {
         match &self.write {
             Write::Grouped(_) => 1_000,
@@ -133,7 +133,7 @@ async fn migrate(pool: &AnyPool, serial: &str) -> Result<(), Error> {
     migrator.run(pool).await.map_err(Error::Migrate)
 }
 
-/// A number that is never negative.
+/// Reads a non-negative integer.
 fn number(row: &AnyRow, column: &str) -> Result<u64, Error> {
     let value: i64 = row.try_get(column)?;
     u64::try_from(value).map_err(|_| Error::Content(format!("{column} is {value}")))
@@ -147,18 +147,18 @@ fn flag(row: &AnyRow, column: &str) -> Result<bool, Error> {
     Ok(row.try_get::<i64, _>(column)? != 0)
 }
 
-/// As the database keeps it. Counters and milliseconds never come near the limit.
+/// Converts a value to the database's signed integers. Counters and times never come near the limit.
 fn int(value: u64) -> i64 {
     i64::try_from(value).unwrap_or(i64::MAX)
 }
 
-/// A value that the database keeps as JSON.
+/// Parses a value that the database stores as JSON.
 fn json<T: serde::de::DeserializeOwned>(text: &str, what: &str) -> Result<T, Error> {
     serde_json::from_str(text).map_err(|error| Error::Content(format!("{what}: {error}")))
 }
 
 fn to_json<T: serde::Serialize>(value: &T) -> String {
-    serde_json::to_string(value).expect("our types have string keys")
+    serde_json::to_string(value).expect("all map keys are strings")
 }
 
 fn id(text: &str) -> Result<brigade_protocol::Id, Error> {

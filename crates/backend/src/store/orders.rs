@@ -1,4 +1,4 @@
-//! Rows of orders and of their history. What a change is, is decided in `order.rs`; here it is written, by compare-and-set.
+//! Reads and writes orders. `order.rs` decides each change; this module writes it by compare-and-set.
 
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
@@ -12,69 +12,67 @@ use super::changes::note;
 use super::history::add_history;
 use super::{Error, Store, flag, id, int, json, maybe_id, number, text, to_json};
 
-/// An order as the database has it.
+/// A row of the table `orders`.
 #[derive(Clone, Debug)]
 pub struct OrderRow {
-    /// Its client's id for it.
+    /// ID chosen by the client.
     pub id: Id,
-    /// What its client stated.
+    /// The client's request.
     pub body: Body,
-    /// Who placed it.
+    /// Name of the client that placed the order.
     pub client: String,
-    /// How it stands.
     pub standing: Standing,
-    /// Why it is so, if that was said.
+    /// Reason for the last cancellation, failure or return; empty if none was given.
     pub reason: String,
-    /// The kitchen that gave it back last.
+    /// Kitchen that last returned the order.
     pub returned_by: Option<Id>,
-    /// Grows with every change.
+    /// Incremented by every change.
     pub revision: u64,
-    /// Wall time in milliseconds since 1970.
+    /// Wall-clock time when the order was placed, in milliseconds since 1970.
     pub placed_wall: u64,
-    /// Wall time of the last change.
+    /// Wall-clock time of the last change, in milliseconds since 1970.
     pub changed_wall: u64,
 }
 
-/// An order that is new.
+/// A new order, to be inserted.
 #[derive(Clone, Debug)]
 pub struct NewOrder {
-    /// Its id.
     pub id: Id,
-    /// What its client stated.
+    /// The client's request.
     pub body: Body,
-    /// Who placed it.
+    /// Name of the client that placed the order.
     pub client: String,
-    /// Who gets it.
+    /// Kitchen that the order is assigned to. None if the order has to wait.
     pub kitchen: Option<Id>,
-    /// Why.
+    /// Why this kitchen was chosen.
     pub why: Option<Explanation>,
 }
 
-/// How an order changes.
+/// A change to an order.
 #[derive(Clone, Debug)]
 pub struct Change {
-    /// How it stands from now on.
+    /// Standing after the change.
     pub standing: Standing,
-    /// What happened, for people.
+    /// Human-readable description of the change.
     pub what: String,
-    /// Why; the old reason stays if this is none.
+    /// Reason for the change. None keeps the old reason.
     pub reason: Option<String>,
-    /// Who gave it back; the old one stays if this is none.
+    /// Kitchen that returned the order. None keeps the old value.
     pub returned_by: Option<Id>,
-    /// Why this kitchen.
+    /// Why the new kitchen was chosen.
     pub why: Option<Explanation>,
 }
 
-/// Which orders a page shows, newest first.
+/// Selects the orders for one page, newest first.
 #[derive(Clone, Debug, Default)]
 pub struct OrderFilter {
-    /// In one of these states; empty for all.
+    /// States to include; empty for all.
     pub states: Vec<State>,
-    /// Of this kitchen.
+    /// Only this kitchen's orders.
     pub kitchen: Option<Id>,
-    /// Before this one: its wall time and id.
+    /// Only orders that come before the order with this placement time (wall clock) and ID.
     pub before: Option<(u64, Id)>,
-    /// So many at most.
+    /// Maximum number of orders.
     pub limit: u32,
 }
 
@@ -104,12 +102,12 @@ pub(super) fn word(kitchen: &Option<Id>) -> &str {
 }
 
 impl Store {
-    /// One order.
+    /// Returns one order.
     pub async fn order(&self, order: &Id) -> Result<Option<OrderRow>, Error> {
         order_in(&mut *self.read.acquire().await?, order).await
     }
 
-    /// The open orders of a kitchen, oldest first.
+    /// Returns the open orders of a kitchen, oldest first.
     pub async fn orders_of(&self, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
         let sql = "SELECT * FROM orders WHERE kitchen = $1 AND state IN ('ASSIGNED', 'ACCEPTED', 'STARTING', 'IN_PROGRESS') \
                    ORDER BY placed_wall, id";
@@ -117,21 +115,21 @@ impl Store {
         rows.iter().map(order_of).collect()
     }
 
-    /// The oldest orders in a state.
+    /// Returns the oldest orders in a state.
     pub async fn orders_in(&self, state: State, limit: u32) -> Result<Vec<OrderRow>, Error> {
         let sql = "SELECT * FROM orders WHERE state = $1 ORDER BY placed_wall, id LIMIT $2";
         let rows = sqlx::query(sql).bind(state.as_str()).bind(i64::from(limit)).fetch_all(&self.read).await?;
         rows.iter().map(order_of).collect()
     }
 
-    /// Pizzas that were given to each kitchen and not confirmed.
+    /// Returns the number of assigned pizzas that each kitchen has not confirmed yet.
     pub async fn unconfirmed(&self) -> Result<Vec<(Id, u64)>, Error> {
         let sql = "SELECT kitchen, CAST(SUM(pizzas) AS BIGINT) AS pizzas FROM orders WHERE state = 'ASSIGNED' GROUP BY kitchen";
         let rows = sqlx::query(sql).fetch_all(&self.read).await?;
         rows.iter().map(|row| Ok((id(&text(row, "kitchen")?)?, number(row, "pizzas")?))).collect()
     }
 
-    /// How many orders are in each state.
+    /// Returns the number of orders in each state.
     pub async fn orders_by_state(&self) -> Result<Vec<(State, u64)>, Error> {
         let sql = "SELECT state, CAST(COUNT(*) AS BIGINT) AS orders FROM orders GROUP BY state";
         let rows = sqlx::query(sql).fetch_all(&self.read).await?;
@@ -139,17 +137,17 @@ impl Store {
         rows.iter().map(one).collect()
     }
 
-    /// A page, newest first.
+    /// Returns one page of orders, newest first.
     pub async fn orders(&self, filter: &OrderFilter) -> Result<Vec<OrderRow>, Error> {
         let mut sql = "SELECT * FROM orders WHERE 1 = 1".to_owned();
         if !filter.states.is_empty() {
-            // The words are this program's own.
+            // The names are constants in this program, so they are safe to insert into the SQL.
             let words: Vec<String> = filter.states.iter().map(|s| format!("'{s}'")).collect();
             sql += &format!(" AND state IN ({})", words.join(", "));
         }
         let (wall, before) = filter.before.clone().map_or((0, String::new()), |(w, id)| (w, id.to_string()));
         let kitchen = word(&filter.kitchen);
-        // Every parameter has a use in every form of the statement.
+        // Every variant of the statement uses all parameters, so the bindings are always the same.
         sql += " AND ($1 = '' OR kitchen = $1) AND ($2 = '' OR placed_wall < $3 OR (placed_wall = $3 AND id < $2))";
         sql += " ORDER BY placed_wall DESC, id DESC LIMIT $4";
         let query = sqlx::query(&sql).bind(kitchen).bind(&before).bind(int(wall)).bind(i64::from(filter.limit));
@@ -157,13 +155,13 @@ impl Store {
     }
 }
 
-/// One order, within a transaction.
+/// Reads one order within a transaction.
 pub async fn order_in(connection: &mut AnyConnection, order: &Id) -> Result<Option<OrderRow>, Error> {
     let row = sqlx::query("SELECT * FROM orders WHERE id = $1").bind(order.as_str()).fetch_optional(connection).await?;
     row.as_ref().map(order_of).transpose()
 }
 
-/// Adds an order; false if its id is there already.
+/// Inserts an order. Returns false if its ID already exists.
 pub async fn insert_order(connection: &mut AnyConnection, new: &NewOrder, wall: u64) -> Result<bool, Error> {
     let standing = Standing::new(new.kitchen.clone());
     let sql = "INSERT INTO orders (id, body, client, pizzas, state, kitchen, assignment, cancel_requested, reason, returned_by, \
@@ -181,7 +179,7 @@ pub async fn insert_order(connection: &mut AnyConnection, new: &NewOrder, wall: 
     Ok(true)
 }
 
-/// Changes an order if it is still as `row` says; false if another change came first.
+/// Changes an order if its revision is still that of `row`. Returns false if another change came first.
 pub async fn change_order(
     connection: &mut AnyConnection,
     row: &OrderRow,

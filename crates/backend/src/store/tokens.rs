@@ -1,4 +1,4 @@
-//! Bearer tokens: drawn here, shown once, kept as SHA-256. A token of 256 random bits needs no slow hash.
+//! Bearer tokens: generated here, shown once, and stored as SHA-256 hashes. A fast hash is sufficient, because a token has 256 random bits.
 
 use serde::{Deserialize, Serialize};
 use sqlx::AnyConnection;
@@ -7,20 +7,20 @@ use brigade_net::secret;
 
 use super::{Error, Store, int, text};
 
-/// What a token allows.
+/// Access rights of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Orders.
+    /// Orders only.
     Client,
-    /// The exchange of one kitchen.
+    /// The exchange for one kitchen.
     Kitchen,
-    /// Everything but exchanges.
+    /// Everything except exchanges.
     Operator,
 }
 
 impl Role {
-    /// The word in the database and in problems.
+    /// Returns the name used in the database and in problems.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Client => "client",
@@ -34,22 +34,21 @@ impl Role {
     }
 }
 
-/// Whose token it is.
+/// The holder of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
-    /// What it allows.
     pub role: Role,
-    /// The client's or operator's name; the kitchen's id.
+    /// Name of the client or operator, or ID of the kitchen.
     pub name: String,
 }
 
-/// A fresh token.
+/// Generates a new token.
 pub fn new_token() -> String {
     secret::draw("bg_")
 }
 
 impl Store {
-    /// Whose token it is, if anybody's.
+    /// Returns the holder of a token, or None if the token is unknown.
     pub async fn holder(&self, token: &str) -> Result<Option<Holder>, Error> {
         let query = sqlx::query("SELECT role, name FROM tokens WHERE hash = $1").bind(secret::digest(token));
         let Some(row) = query.fetch_optional(&self.read).await? else { return Ok(None) };
@@ -59,7 +58,7 @@ impl Store {
     }
 }
 
-/// Keeps a token; one that is kept already stays as it is.
+/// Stores the hash of a token. A token that is already stored keeps its holder.
 pub async fn add_token(connection: &mut AnyConnection, token: &str, holder: &Holder, wall: u64) -> Result<(), Error> {
     let sql =
         "INSERT INTO tokens (hash, role, name, created_wall) VALUES ($1, $2, $3, $4) ON CONFLICT (hash) DO NOTHING";
@@ -69,7 +68,7 @@ pub async fn add_token(connection: &mut AnyConnection, token: &str, holder: &Hol
     Ok(())
 }
 
-/// Forgets all tokens of a holder.
+/// Deletes all tokens of a holder. Returns the number of deleted tokens.
 pub async fn remove_tokens(connection: &mut AnyConnection, holder: &Holder) -> Result<u64, Error> {
     let query = sqlx::query("DELETE FROM tokens WHERE role = $1 AND name = $2");
     let done = query.bind(holder.role.as_str()).bind(&holder.name).execute(connection).await?;

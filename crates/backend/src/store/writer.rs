@@ -1,6 +1,6 @@
-//! SQLite's one writer: jobs that have gathered while the last transaction was made durable share the next one.
+//! The single writer for SQLite. Jobs that arrive while a transaction is being committed share the next transaction.
 //!
-//! Each job has a savepoint of its own, so that one that fails undoes nothing of the others. Nobody is answered before the commit.
+//! Each job has its own savepoint, so a failed job does not affect the others. A caller gets its job's result only after the commit.
 
 use futures::future::BoxFuture;
 use sqlx::AnyConnection;
@@ -9,18 +9,18 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::Error;
 
-/// Jobs that share one transaction at most: readers of the WAL and those who wait should not wait long.
+/// Maximum number of jobs in one transaction. This limits how long callers wait.
 const GROUP_MAX: usize = 128;
-/// Jobs that wait; more wait to get in line. Each is a request that somebody holds open.
+/// Maximum number of queued jobs. If the queue is full, callers wait. Each job belongs to an open request.
 const QUEUE_MAX: usize = 4_096;
 
-/// Answers whoever asked, given the commit's fate.
-type Answer = Box<dyn FnOnce(Result<(), Error>) + Send>;
-/// True if the job is to be kept.
-type Done = (bool, Answer);
+/// Sends the job's result to the caller. The argument is the result of the commit.
+type Reply = Box<dyn FnOnce(Result<(), Error>) + Send>;
+/// Whether to keep the job's changes, and the function that sends the result to the caller.
+type Done = (bool, Reply);
 type Job = Box<dyn for<'c> FnOnce(&'c mut AnyConnection) -> BoxFuture<'c, Done> + Send>;
 
-/// Hands jobs to the task. Clones share it; the task ends with the last one.
+/// Sends jobs to the writer task. Clones share the task, which ends when the last clone is dropped.
 #[derive(Clone)]
 pub(super) struct Writer(mpsc::Sender<Job>);
 
@@ -36,46 +36,46 @@ impl Writer {
         T: Send + 'static,
         F: for<'c> FnOnce(&'c mut AnyConnection) -> BoxFuture<'c, Result<T, Error>> + Send + 'static,
     {
-        let (answer, answered) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let boxed: Job = Box::new(move |connection| {
             Box::pin(async move {
                 let result = job(connection).await;
                 let keep = result.is_ok();
-                let answer = move |commit: Result<(), Error>| {
-                    // Whoever asked may be gone: the job stands all the same.
-                    let _ = answer.send(commit.and(result));
+                let reply = move |commit: Result<(), Error>| {
+                    // The caller may have stopped waiting. The job is committed anyway.
+                    let _ = sender.send(commit.and(result));
                 };
-                (keep, Box::new(answer) as Answer)
+                (keep, Box::new(reply) as Reply)
             })
         });
         self.0.send(boxed).await.map_err(|_| gone())?;
-        answered.await.map_err(|_| gone())?
+        receiver.await.map_err(|_| gone())?
     }
 }
 
 fn gone() -> Error {
-    Error::Commit("the writer has ended".to_owned())
+    Error::Commit("the writer has stopped".to_owned())
 }
 
 async fn run(pool: AnyPool, mut jobs: mpsc::Receiver<Job>) {
     let mut group = Vec::with_capacity(GROUP_MAX);
     while jobs.recv_many(&mut group, GROUP_MAX).await > 0 {
-        let mut answers = Vec::with_capacity(group.len());
-        let result = commit(&pool, group.drain(..), &mut answers).await;
+        let mut replies = Vec::with_capacity(group.len());
+        let result = commit(&pool, group.drain(..), &mut replies).await;
         let cause = result.err().map(|error| error.to_string());
-        for answer in answers {
-            answer(cause.as_ref().map_or(Ok(()), |cause| Err(Error::Commit(cause.clone()))));
+        for reply in replies {
+            reply(cause.as_ref().map_or(Ok(()), |cause| Err(Error::Commit(cause.clone()))));
         }
     }
 }
 
-async fn commit(pool: &AnyPool, jobs: impl Iterator<Item = Job>, answers: &mut Vec<Answer>) -> Result<(), sqlx::Error> {
-    // IMMEDIATE: what is read is what is written over, whoever else has the file open.
+async fn commit(pool: &AnyPool, jobs: impl Iterator<Item = Job>, replies: &mut Vec<Reply>) -> Result<(), sqlx::Error> {
+    // IMMEDIATE takes the write lock at the start, so no other process can change the data between a job's reads and writes.
     let mut transaction = pool.begin_with("BEGIN IMMEDIATE").await?;
     for job in jobs {
         sqlx::query("SAVEPOINT job").execute(&mut *transaction).await?;
-        let (keep, answer) = job(&mut transaction).await;
-        answers.push(answer);
+        let (keep, reply) = job(&mut transaction).await;
+        replies.push(reply);
         if !keep {
             sqlx::query("ROLLBACK TO job").execute(&mut *transaction).await?;
         }

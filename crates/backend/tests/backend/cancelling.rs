@@ -1,4 +1,4 @@
-//! Cancelling in every state.
+//! Tests cancelling orders in every state.
 
 use brigade_protocol::exchange::{Held, Progress};
 use reqwest::StatusCode;
@@ -12,7 +12,7 @@ async fn cancel(instance: &Instance, order: &str) -> (StatusCode, Value) {
 }
 
 both! {
-    async fn what_is_not_begun_is_cancelled_at_once_and_the_kitchen_learns_it(site: Site) {
+    async fn cancelling_before_start_closes_order_and_informs_kitchen(site: Site) {
         let mut line = site.first.register("k1").await;
         site.first.place("assigned").await;
         let (status, body) = cancel(&site.first, "assigned").await;
@@ -24,36 +24,36 @@ both! {
         assert_eq!(cancel(&site.first, "accepted").await.1["status"], "CANCELLED");
         assert_eq!(line.turn(0).await.revoked, [Held { order: id("accepted"), assignment: 1 }]);
         assert!(line.kitchen.held.is_empty());
-        // Again: it is so already.
+        // Repeating a cancellation succeeds.
         assert_eq!(cancel(&site.first, "accepted").await.0, StatusCode::OK);
         assert_eq!(cancel(&site.first, "nobody").await.0, StatusCode::NOT_FOUND);
     }
 
-    async fn an_order_that_waits_is_cancelled_at_once(site: Site) {
+    async fn cancelling_waiting_order_takes_effect_immediately(site: Site) {
         let mut line = site.first.register("k1").await;
         site.first.place("o1").await;
         line.turn(0).await;
         line.kitchen.report.state = "DRAINING".to_owned();
-        line.kitchen.tell(&id("o1"), Progress::Returned);
+        line.kitchen.report_progress(&id("o1"), Progress::Returned);
         line.turn(0).await;
         assert_eq!(site.first.status("o1").await, "WAITING");
         assert_eq!(cancel(&site.first, "o1").await.1["status"], "CANCELLED");
     }
 
-    async fn a_cancellation_that_overtakes_starting_keeps_the_kitchen_from_beginning(site: Site) {
+    async fn cancelled_order_is_not_started_if_starting_was_not_acknowledged(site: Site) {
         let mut line = site.first.register("k1").await;
         site.first.place("o1").await;
         line.turn(0).await;
         line.turn(0).await;
-        line.kitchen.tell(&id("o1"), Progress::Starting);
+        line.kitchen.report_progress(&id("o1"), Progress::Starting);
         cancel(&site.first, "o1").await;
         let answer = line.turn(0).await;
         assert_eq!((answer.acknowledged, answer.revoked.len()), (2, 1));
-        assert!(line.kitchen.begun.is_empty());
+        assert!(line.kitchen.started.is_empty());
         assert_eq!(site.first.status("o1").await, "CANCELLED");
     }
 
-    async fn what_is_begun_is_asked_of_the_kitchen_whose_word_decides(site: Site) {
+    async fn kitchen_decides_whether_started_order_is_cancelled(site: Site) {
         for (order, word, end) in [
             ("gives-up", Progress::Cancelled, "CANCELLED"),
             ("too-late", Progress::Ready, "READY"),
@@ -71,7 +71,7 @@ both! {
             let answer = line.turn(0).await;
             assert_eq!(answer.cancellations[0].order.as_str(), order);
             assert_eq!(answer.cancellations[0].reason, "changed my mind");
-            line.kitchen.tell(&id(order), word);
+            line.kitchen.report_progress(&id(order), word);
             let answer = line.turn(0).await;
             assert!(answer.cancellations.is_empty());
             assert_eq!(site.first.status(order).await, end, "{order}");

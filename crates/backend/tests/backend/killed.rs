@@ -1,4 +1,4 @@
-//! A backend process that is killed (SIGKILL) under load: every order that it acknowledged is there when it comes back.
+//! Kills a backend process (SIGKILL) under load. After a restart, every order that it acknowledged must still exist.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
@@ -13,7 +13,7 @@ use super::kitchen::FakeKitchen;
 use super::support::wait_for;
 use brigade_net::tls::Dialer;
 
-/// A process, killed when it is dropped.
+/// A backend process and its URL. Dropping this kills the process.
 struct Process(Child, String);
 
 impl Drop for Process {
@@ -24,21 +24,21 @@ impl Drop for Process {
 }
 
 fn start(database: &str) -> Option<Process> {
-    // Not there where the suite runs without the program.
+    // The variable is not set if the tests are built without the program.
     let program = option_env!("CARGO_BIN_EXE_brigade")?;
     let mut command = Command::new(program);
     command.args(["backend", "--listen", "127.0.0.1:0", "--database", database]);
     command.env("BRIGADE_BACKEND_OPERATOR_TOKEN", "op").env("RUST_LOG", "error").stdout(Stdio::piped());
-    let mut child = command.spawn().expect("the program starts");
+    let mut child = command.spawn().expect("the program can be started");
     let mut line = String::new();
     BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
-    let url = line.trim().strip_prefix("listens at ").expect("it says where it listens").to_owned();
+    let url = line.trim().strip_prefix("listens at ").expect("the first line contains the address").to_owned();
     Some(Process(child, url))
 }
 
-/// Places orders until the backend is gone; those that it acknowledged.
+/// Places orders until the backend stops responding. Returns the acknowledged ones.
 async fn place(url: String, round: usize, client: usize, count: Arc<AtomicUsize>) -> BTreeSet<String> {
-    let http = Dialer::plain().http().build().expect("a client");
+    let http = Dialer::plain().http().build().expect("the client can be built");
     let mut acknowledged = BTreeSet::new();
     for n in 0.. {
         let order = format!("r{round}-{client}-{n}");
@@ -59,24 +59,24 @@ async fn exchange(url: &str, token: &str, kitchen: &mut FakeKitchen) {
     let call = Dialer::plain()
         .http()
         .build()
-        .expect("a client")
+        .expect("the client can be built")
         .post(format!("{url}/v1/kitchens/k1/exchange"))
         .bearer_auth(token);
     let answer = call.json(&kitchen.request()).send().await.unwrap().error_for_status().unwrap();
-    kitchen.hear(&answer.json().await.unwrap());
+    kitchen.receive(&answer.json().await.unwrap());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backend_that_is_killed_forgets_no_order_that_it_acknowledged() {
+async fn no_acknowledged_orders_are_lost_if_backend_is_killed() {
     let dir = tempfile::tempdir().unwrap();
     let database = format!("sqlite://{}", dir.path().join("brigade.db").display());
     let Some(first) = start(&database) else { return };
-    let http = Dialer::plain().http().build().expect("a client");
+    let http = Dialer::plain().http().build().expect("the client can be built");
     let registered = http.put(format!("{}/v1/kitchens/k1", first.1)).bearer_auth("op").json(&json!({})).send().await;
     let registered: Value = registered.unwrap().json().await.unwrap();
     let token = registered["token"].as_str().unwrap().to_owned();
     let mut kitchen = FakeKitchen::new("k1");
-    // It makes a hundred thousand pizzas an hour, so that it is never full.
+    // A throughput of 100,000 pizzas an hour, so that the kitchen is never full.
     kitchen.report.limit_milli_per_hour = Some(100_000_000);
     let (mut acknowledged, mut process) = (BTreeSet::new(), Some(first));
     for round in 0..5 {
@@ -85,19 +85,19 @@ async fn a_backend_that_is_killed_forgets_no_order_that_it_acknowledged() {
         let count = Arc::new(AtomicUsize::new(0));
         let client = |n| tokio::spawn(place(running.1.clone(), round, n, count.clone()));
         let clients: Vec<_> = (0..8).map(client).collect();
-        wait_for("some orders", || async { count.load(Relaxed) > 40 + 13 * round }).await;
+        wait_for("enough orders", || async { count.load(Relaxed) > 40 + 13 * round }).await;
         running.0.kill().unwrap();
         for client in clients {
             acknowledged.extend(client.await.unwrap());
         }
     }
-    assert!(acknowledged.len() > 100, "only {} were acknowledged: this proves little", acknowledged.len());
+    assert!(acknowledged.len() > 100, "only {} orders were acknowledged: too few for this test", acknowledged.len());
     let last = start(&database).unwrap();
     for order in &acknowledged {
         let found = http.get(format!("{}/v1/orders/{order}", last.1)).bearer_auth("op").send().await.unwrap();
-        assert_eq!(found.status(), StatusCode::OK, "{order} is gone");
+        assert_eq!(found.status(), StatusCode::OK, "{order} was lost");
     }
-    // And all of them, each once, reach the kitchen.
+    // Each order must also reach the kitchen.
     exchange(&last.1, &token, &mut kitchen).await;
     let held: BTreeSet<String> = kitchen.held.keys().map(ToString::to_string).collect();
     assert!(acknowledged.is_subset(&held));

@@ -1,7 +1,6 @@
-//! A kitchen as the backend sees it: speaks the exchange, begins what it may, and remembers what it began.
+//! A simulated kitchen that speaks the exchange protocol and records the orders that it starts.
 //!
-//! Pure: it has no clock and no connection. It keeps to the contract and to nothing else, so that what it begins twice is the backend's
-//! fault.
+//! It has no real clock and no connection. It follows the protocol exactly, so if an order is started twice, the backend is at fault.
 
 use std::collections::BTreeMap;
 
@@ -17,28 +16,28 @@ pub fn id(text: &str) -> Id {
 pub struct FakeKitchen {
     pub id: Id,
     pub series: Id,
-    /// Its own clock, in milliseconds: far from anybody else's.
+    /// The kitchen's own clock, in milliseconds. It differs widely from all other clocks.
     pub clock: u64,
-    /// Its wall clock is wrong by so much.
+    /// Wall-clock time that the kitchen reports, in milliseconds since 1970. It may be wrong.
     pub wall: u64,
     pub report: Report,
-    pub held: BTreeMap<Id, Mine>,
+    pub held: BTreeMap<Id, HeldOrder>,
     pub feed: Vec<Outcome>,
     pub next: u64,
     pub logs: Vec<LogLine>,
     pub configuration: u64,
-    /// What was begun here, under which assignment.
-    pub begun: Vec<Held>,
-    /// What the backend took away.
+    /// Orders that this kitchen has started, with their assignment numbers.
+    pub started: Vec<Held>,
+    /// Orders that the backend revoked.
     pub revoked: Vec<Held>,
     pub lease_until: u64,
 }
 
 #[derive(Clone, Debug)]
-pub struct Mine {
+pub struct HeldOrder {
     pub assignment: u64,
     pub progress: Progress,
-    /// The number of the outcome that says STARTING.
+    /// Number of the outcome that reported STARTING.
     pub starting: Option<u64>,
 }
 
@@ -65,7 +64,7 @@ impl FakeKitchen {
             next: 1,
             logs: Vec::new(),
             configuration: 0,
-            begun: Vec::new(),
+            started: Vec::new(),
             revoked: Vec::new(),
             lease_until: 0,
         }
@@ -87,8 +86,8 @@ impl FakeKitchen {
         }
     }
 
-    /// Takes an answer, accepts what is new, and begins what it announced and was acknowledged.
-    pub fn hear(&mut self, answer: &ExchangeAnswer) {
+    /// Processes an answer: starts the orders whose STARTING report was acknowledged, and accepts new orders.
+    pub fn receive(&mut self, answer: &ExchangeAnswer) {
         self.lease_until = self.lease_until.max(answer.as_of + answer.lease_ms);
         self.feed.retain(|outcome| outcome.number > answer.acknowledged);
         self.logs.retain(|line| line.index > answer.logs_acknowledged.unwrap_or(0));
@@ -102,9 +101,9 @@ impl FakeKitchen {
         self.begin(answer.acknowledged);
         for new in &answer.assignments {
             if !self.held.contains_key(&new.order) {
-                let mine = Mine { assignment: new.assignment, progress: Progress::Accepted, starting: None };
+                let mine = HeldOrder { assignment: new.assignment, progress: Progress::Accepted, starting: None };
                 self.held.insert(new.order.clone(), mine);
-                self.tell(&new.order.clone(), Progress::Accepted);
+                self.report_progress(&new.order.clone(), Progress::Accepted);
             }
         }
         if let Some(configuration) = &answer.configuration {
@@ -116,19 +115,20 @@ impl FakeKitchen {
         if self.clock >= self.lease_until {
             return;
         }
-        let may = |mine: &Mine| mine.progress == Progress::Starting && mine.starting.is_some_and(|n| n <= acknowledged);
+        let may =
+            |mine: &HeldOrder| mine.progress == Progress::Starting && mine.starting.is_some_and(|n| n <= acknowledged);
         let orders: Vec<Id> = self.held.iter().filter(|(_, mine)| may(mine)).map(|(order, _)| order.clone()).collect();
         for order in orders {
             let assignment = self.held[&order].assignment;
-            self.begun.push(Held { order: order.clone(), assignment });
-            self.tell(&order, Progress::InProgress);
+            self.started.push(Held { order: order.clone(), assignment });
+            self.report_progress(&order, Progress::InProgress);
         }
     }
 
-    /// Moves an order on, and says so.
-    pub fn tell(&mut self, order: &Id, status: Progress) {
+    /// Changes the status of an order and reports the new one.
+    pub fn report_progress(&mut self, order: &Id, status: Progress) {
         let number = self.next;
-        let mine = self.held.get_mut(order).expect("it is held");
+        let mine = self.held.get_mut(order).expect("the kitchen holds the order");
         mine.progress = status;
         if status == Progress::Starting {
             mine.starting = Some(number);
@@ -141,21 +141,21 @@ impl FakeKitchen {
             }
         }
         let reason = (status == Progress::Returned).then(|| "out of order".to_owned());
-        self.say(News::Order { order: order.clone(), assignment, status, reason });
+        self.report_news(News::Order { order: order.clone(), assignment, status, reason });
     }
 
-    pub fn say(&mut self, news: News) {
+    pub fn report_news(&mut self, news: News) {
         self.feed.push(Outcome { number: self.next, wall: self.wall, news });
         self.next += 1;
     }
 
-    /// Goes on with everything that it holds.
+    /// Advances all orders that the kitchen holds.
     pub fn work(&mut self) {
         let all: Vec<(Id, Progress)> = self.held.iter().map(|(order, mine)| (order.clone(), mine.progress)).collect();
         for (order, progress) in all {
             match progress {
-                Progress::Accepted => self.tell(&order, Progress::Starting),
-                Progress::InProgress => self.tell(&order, Progress::Ready),
+                Progress::Accepted => self.report_progress(&order, Progress::Starting),
+                Progress::InProgress => self.report_progress(&order, Progress::Ready),
                 Progress::Starting
                 | Progress::Ready
                 | Progress::Collected

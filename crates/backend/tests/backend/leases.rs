@@ -1,6 +1,6 @@
-//! Leases: an order moves when it is proven that the kitchen can't begin it any more, and not a moment before.
+//! Tests leases: an order moves only once it is certain that its kitchen can no longer start it.
 //!
-//! The instance's monotonic clock is set ahead by the test, so nobody waits five minutes.
+//! The tests advance the instance's monotonic clock, so they need not wait for a lease to expire.
 
 use std::sync::atomic::Ordering;
 
@@ -12,7 +12,7 @@ use serde_json::json;
 use super::kitchen::id;
 use super::support::{Line, Site, both, wait_for};
 
-/// Two kitchens; the first is better for margheritas, and gets the order.
+/// Registers two kitchens and places an order. The first kitchen is faster and gets the order.
 async fn two_kitchens(site: &Site) -> (Line, Line) {
     let mut one = site.first.register("k1").await;
     let mut two = site.first.register("k2").await;
@@ -26,8 +26,8 @@ async fn two_kitchens(site: &Site) -> (Line, Line) {
 }
 
 impl Site {
-    /// Time passes for the instance, with the second kitchen in contact.
-    async fn pass(&self, ms: u64, two: &mut Line) {
+    /// Advances the instance's clock. The second kitchen stays in contact; the first one does not.
+    async fn advance(&self, ms: u64, two: &mut Line) {
         self.first.ahead_ms.fetch_add(ms, Ordering::Relaxed);
         two.turn(0).await;
         self.first.backend.round().await.unwrap();
@@ -39,82 +39,82 @@ impl Site {
 }
 
 both! {
-    async fn an_order_moves_only_when_lease_and_margin_are_over(site: Site) {
+    async fn order_moves_only_after_lease_and_margin_expire(site: Site) {
         let (mut one, mut two) = two_kitchens(&site).await;
-        site.pass(26_000, &mut two).await;
+        site.advance(26_000, &mut two).await;
         assert_eq!(site.first.get("/v1/kitchens/k1").await["status"], "UNREACHABLE");
         assert_eq!(site.first.get("/v1/kitchens/k2").await["status"], "NORMAL");
-        site.pass(270_000, &mut two).await;
+        site.advance(270_000, &mut two).await;
         // 296 s: within the lease. 306 s: within the margin.
         assert_eq!(site.kitchen_of("o1").await, "k1");
-        site.pass(10_000, &mut two).await;
+        site.advance(10_000, &mut two).await;
         assert_eq!(site.kitchen_of("o1").await, "k1");
-        site.pass(10_000, &mut two).await;
+        site.advance(10_000, &mut two).await;
         assert_eq!(site.kitchen_of("o1").await, "k2");
-        // It comes back late, and is told what is not its own any more.
-        one.kitchen.tell(&id("o1"), Progress::Starting);
+        // The first kitchen reconnects too late and learns that the order has moved.
+        one.kitchen.report_progress(&id("o1"), Progress::Starting);
         let answer = one.turn(0).await;
         assert_eq!(answer.revoked, [Held { order: id("o1"), assignment: 1 }]);
-        assert!(one.kitchen.begun.is_empty() && one.kitchen.held.is_empty());
+        assert!(one.kitchen.started.is_empty() && one.kitchen.held.is_empty());
         two.turn(0).await;
         for _ in 0..4 {
             two.kitchen.work();
             two.turn(0).await;
         }
-        assert_eq!(two.kitchen.begun, [Held { order: id("o1"), assignment: 2 }]);
+        assert_eq!(two.kitchen.started, [Held { order: id("o1"), assignment: 2 }]);
         assert_eq!(site.first.status("o1").await, "READY");
     }
 
-    async fn contact_in_the_last_moment_keeps_the_order(site: Site) {
+    async fn kitchen_keeps_order_if_it_reconnects_just_before_lease_expires(site: Site) {
         let (mut one, mut two) = two_kitchens(&site).await;
-        site.pass(309_000, &mut two).await;
+        site.advance(309_000, &mut two).await;
         one.turn(0).await;
-        site.pass(10_000, &mut two).await;
+        site.advance(10_000, &mut two).await;
         assert_eq!(site.kitchen_of("o1").await, "k1");
     }
 
-    async fn what_is_starting_or_begun_never_moves(site: Site) {
+    async fn order_that_may_have_started_never_moves(site: Site) {
         let (mut one, mut two) = two_kitchens(&site).await;
         site.first.place("o2").await;
         one.turn(0).await;
-        one.kitchen.tell(&id("o1"), Progress::Starting);
+        one.kitchen.report_progress(&id("o1"), Progress::Starting);
         one.turn(0).await;
         for _ in 0..3 {
-            site.pass(1_000_000, &mut two).await;
+            site.advance(1_000_000, &mut two).await;
         }
-        // o1 may be begun there. o2 is not.
+        // o1 may have been started in k1, but o2 has not.
         assert_eq!((site.kitchen_of("o1").await, site.kitchen_of("o2").await), ("k1".into(), "k2".into()));
         let (status, body) = site.first.post("/v1/orders/o2/decision", &json!({ "decision": "fail" })).await;
         assert_eq!((status.as_u16(), &body["type"]), (409, &json!("urn:brigade:problem:order-state")));
-        let said = json!({ "decision": "fail", "actor": "ann", "reason": "the building burns" });
+        let said = json!({ "decision": "fail", "actor": "ann", "reason": "the building is on fire" });
         let (status, body) = site.first.post("/v1/orders/o1/decision", &said).await;
         assert_eq!((status, body["status"].as_str()), (StatusCode::OK, Some("FAILED")));
-        // The kitchen was only cut off: what it says now is absorbed.
+        // The kitchen was only disconnected. Its late reports change nothing.
         one.turn(0).await;
         let answer = one.turn(0).await;
         assert_eq!(answer.acknowledged, one.kitchen.next - 1);
         assert_eq!(site.first.status("o1").await, "FAILED");
     }
 
-    async fn with_the_policy_fail_what_is_begun_out_of_reach_fails_after_a_while(site: Site) {
+    async fn started_order_fails_after_timeout_if_policy_is_fail(site: Site) {
         site.options.started_policy = StartedPolicy::Fail;
         site.first = site.another().await;
         let (mut one, mut two) = two_kitchens(&site).await;
-        one.kitchen.tell(&id("o1"), Progress::Starting);
+        one.kitchen.report_progress(&id("o1"), Progress::Starting);
         one.turn(0).await;
-        site.pass(3_590_000, &mut two).await;
+        site.advance(3_590_000, &mut two).await;
         assert_eq!(site.first.status("o1").await, "STARTING");
-        site.pass(20_000, &mut two).await;
+        site.advance(20_000, &mut two).await;
         assert_eq!(site.first.status("o1").await, "FAILED");
-        // It was only cut off, and began: the order is not its own any more.
+        // The kitchen was only disconnected. It has started the order, although the order is no longer assigned to it.
         one.turn(0).await;
         assert_eq!(one.turn(0).await.revoked, [Held { order: id("o1"), assignment: 1 }]);
     }
 
-    async fn a_fresh_instance_counts_from_its_own_first_look(site: Site) {
+    async fn new_instance_waits_for_whole_lease_before_moving_order(site: Site) {
         let (_one, mut two) = two_kitchens(&site).await;
         let fresh = site.another().await;
-        // It may only believe what it has watched itself, however long the kitchen was silent before.
+        // The new instance does not know how long the kitchen has been silent, so it must wait for a whole lease.
         two.url.clone_from(&fresh.url);
         fresh.ahead_ms.fetch_add(305_000, Ordering::Relaxed);
         two.turn(0).await;
@@ -126,19 +126,19 @@ both! {
         assert_eq!(site.kitchen_of("o1").await, "k2");
     }
 
-    async fn a_retired_kitchen_keeps_its_orders_until_its_lease_is_over(site: Site) {
+    async fn retired_kitchen_keeps_orders_until_lease_expires(site: Site) {
         let (one, mut two) = two_kitchens(&site).await;
         let (status, _) = site.first.call(&site.first.operator, reqwest::Method::DELETE, "/v1/kitchens/k1", None).await;
         assert_eq!(status, StatusCode::NO_CONTENT);
         let request = serde_json::to_value(one.kitchen.request()).unwrap();
         assert_eq!(one.try_send(&one.kitchen.id, &request, 0).await.0, StatusCode::UNAUTHORIZED);
-        site.pass(300_000, &mut two).await;
+        site.advance(300_000, &mut two).await;
         assert_eq!(site.kitchen_of("o1").await, "k1");
-        site.pass(15_000, &mut two).await;
+        site.advance(15_000, &mut two).await;
         assert_eq!(site.kitchen_of("o1").await, "k2");
     }
 
-    async fn an_order_stays_when_nobody_else_can_take_it(site: Site) {
+    async fn order_stays_if_no_other_kitchen_is_available(site: Site) {
         let mut one = site.first.register("k1").await;
         site.first.place("o1").await;
         one.turn(0).await;
@@ -147,42 +147,44 @@ both! {
         assert_eq!(site.kitchen_of("o1").await, "k1");
         one.turn(0).await;
         assert_eq!(one.turn(0).await.revoked, []);
-        // Somebody opens: the one that was silent again loses it then.
+        // The first kitchen falls silent again. Now another kitchen is registered, so the order can move.
         site.first.ahead_ms.fetch_add(400_000, Ordering::Relaxed);
         let _two = site.first.register("k2").await;
         wait_for("the move", || async { site.kitchen_of("o1").await == "k2" }).await;
     }
 }
 
-/// The two transactions of which one must see the other: a move under a watched beat, and an exchange.
+/// Runs two transactions concurrently: one that moves an order, and an exchange with the order's kitchen. The later one must see the changes
+/// made by the earlier one.
 mod passing {
     use brigade_backend::store::{self, Store};
 
     use super::*;
 
     both! {
-        async fn a_move_and_an_exchange_never_pass_each_other(site: Site) {
+        async fn concurrent_move_and_exchange_are_serialized(site: Site) {
             let (_one, _two) = two_kitchens(&site).await;
             let store = Store::open(&site.options).await.unwrap();
             let mut moved = 0;
             for _ in 0..40 {
                 let beat = store.kitchen(&id("k1")).await.unwrap().unwrap().beat;
                 let held = store.write(move |c| Box::pin(async move {
-                    let held = store::hold_still(c, &id("k1"), beat).await?;
-                    // An exchange that begins now waits for the row, or has it already.
+                    let held = store::lock_at_beat(c, &id("k1"), beat).await?;
+                    // The exchange is now either waiting for the row's lock or holding it.
                     tokio::task::yield_now().await;
                     Ok(held)
                 }));
-                let raised = store.write(|c| Box::pin(store::raise_beat(c, &K1, 300_000, 0)));
+                let raised = store.write(|c| Box::pin(store::increment_beat(c, &K1, 300_000, 0)));
                 let (held, raised) = tokio::join!(held, raised);
                 let (held, raised) = (held.unwrap(), raised.unwrap().unwrap());
-                // Whoever is second sees what the first one did: held means that the beat was raised after it.
+                // The second transaction sees the changes made by the first. If the move locked the row first, the exchange incremented the
+                // counter afterwards.
                 assert_eq!(raised.beat, beat + 1);
                 moved += usize::from(held);
-                let again = store.write(move |c| Box::pin(async move { store::hold_still(c, &id("k1"), beat).await }));
-                assert!(!again.await.unwrap(), "a beat that has passed holds nothing");
+                let again = store.write(move |c| Box::pin(async move { store::lock_at_beat(c, &id("k1"), beat).await }));
+                assert!(!again.await.unwrap(), "an outdated exchange counter must not lock the row");
             }
-            assert!(moved > 0, "no move was first: this proves little");
+            assert!(moved > 0, "the move never came first, so this case was not tested");
         }
     }
 

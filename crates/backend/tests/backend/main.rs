@@ -1,4 +1,4 @@
-//! The main backend over real HTTP, with kitchens that speak the exchange. Every test runs against SQLite and against PostgreSQL.
+//! Tests the main backend over real HTTP, with simulated kitchens. Most tests run against both SQLite and PostgreSQL.
 
 mod cancelling;
 mod contract;

@@ -1,4 +1,4 @@
-//! What operators see and set: kitchens, configuration, logs, escalations, statistics, health.
+//! Tests the API for operators: kitchens, configuration, logs, escalations, statistics and health.
 
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{LogLine, News};
@@ -9,7 +9,7 @@ use super::kitchen::id;
 use super::support::{Site, both, plain, wait_for};
 
 both! {
-    async fn a_kitchen_shows_how_it_is(site: Site) {
+    async fn kitchen_view_shows_latest_report(site: Site) {
         let mut line = site.first.register("k1").await;
         line.kitchen.report.feed_waiting = 3;
         line.turn(0).await;
@@ -17,26 +17,26 @@ both! {
         assert_eq!((&kitchen["status"], &kitchen["efficiency_pct"]), (&json!("NORMAL"), &json!(50)));
         assert_eq!((&kitchen["report"]["feed_waiting"], &kitchen["report"]["capacity"]["bake"]["of"]), (&json!(3), &json!(4)));
         assert_eq!(site.first.get("/v1/kitchens").await["items"].as_array().unwrap().len(), 1);
-        line.kitchen.say(News::Kitchen { status: "OUT_OF_ORDER(bake)".to_owned() });
+        line.kitchen.report_news(News::Kitchen { status: "OUT_OF_ORDER(bake)".to_owned() });
         let mut request = line.kitchen.request();
         request.report = None;
         line.send(&request, 0).await;
         assert_eq!(site.first.get("/v1/kitchens/k1").await["status"], "OUT_OF_ORDER");
     }
 
-    async fn a_configuration_reaches_a_waiting_kitchen_and_its_refusal_is_shown(site: Site) {
+    async fn new_configuration_reaches_waiting_kitchen(site: Site) {
         let mut line = site.first.register("k1").await;
         let document = json!({ "recipes": { "calzone": { "bake_ms": 1 } }, "settings": {} });
         let (answer, put) = tokio::join!(line.turn(10_000), async {
             site.first.put("/v1/configuration", &document).await
         });
         assert_eq!((put.0, put.1["version"].as_u64()), (StatusCode::OK, Some(1)));
-        let configuration = answer.configuration.expect("it is newer");
+        let configuration = answer.configuration.expect("the kitchen's configuration is older");
         assert_eq!((configuration.version, configuration.recipes.len()), (1, 1));
         assert!(line.turn(0).await.configuration.is_none());
         let own = json!({ "settings": { "n_minus_1": "OFF" } });
         site.first.put("/v1/kitchens/k1/configuration", &own).await;
-        let configuration = line.turn(0).await.configuration.expect("it is newer");
+        let configuration = line.turn(0).await.configuration.expect("the kitchen's configuration is older");
         assert_eq!((configuration.version, configuration.recipes.len(), configuration.settings.len()), (2, 1, 1));
         let mut request = line.kitchen.request();
         request.configuration_refused = Some("n_minus_1: no such policy".to_owned());
@@ -46,10 +46,11 @@ both! {
         assert_eq!((&kitchen["configuration"], &kitchen["configuration_wanted"]), (&json!(2), &json!(2)));
     }
 
-    async fn a_configuration_is_not_overwritten_by_who_has_not_read_it(site: Site) {
+    async fn configuration_update_with_old_etag_is_rejected(site: Site) {
         let url = format!("{}/v1/configuration", site.first.url);
         let put = |etag: &'static str| {
-            let request = Dialer::plain().http().build().expect("a client").put(&url).bearer_auth(&site.first.operator).header("if-match", etag);
+            let request = Dialer::plain().http().build().expect("the client can be built")
+                .put(&url).bearer_auth(&site.first.operator).header("if-match", etag);
             request.json(&json!({})).send()
         };
         let first = put("\"0\"").await.unwrap();
@@ -58,7 +59,7 @@ both! {
         assert_eq!(put("\"1\"").await.unwrap().status(), StatusCode::OK);
     }
 
-    async fn logs_are_kept_once_and_found_by_kitchen_order_and_device(site: Site) {
+    async fn logs_are_stored_once_and_can_be_filtered(site: Site) {
         let mut line = site.first.register("k1").await;
         let log = |index, order: Option<&str>, device: Option<&str>| LogLine {
             index,
@@ -80,9 +81,9 @@ both! {
         assert_eq!(site.first.get(&format!("/v1/logs?after={next}")).await["items"].as_array().unwrap().len(), 1);
     }
 
-    async fn an_escalation_is_seen_and_acknowledged(site: Site) {
+    async fn escalation_can_be_acknowledged(site: Site) {
         let mut line = site.first.register("k1").await;
-        line.kitchen.say(News::Escalation { device: id("robot1"), failures: 3, within_ms: 600_000 });
+        line.kitchen.report_news(News::Escalation { device: id("robot1"), failures: 3, within_ms: 600_000 });
         line.turn(0).await;
         assert_eq!(site.first.get("/v1/kitchens/k1").await["open_escalations"], 1);
         let escalation = site.first.get("/v1/escalations").await["items"][0].clone();
@@ -94,7 +95,7 @@ both! {
         assert_eq!(site.first.post("/v1/escalations/99/acknowledgement", &json!({})).await.0, StatusCode::NOT_FOUND);
     }
 
-    async fn statistics_sum_up_the_kitchens(site: Site) {
+    async fn statistics_contain_totals_for_all_kitchens(site: Site) {
         for name in ["k1", "k2"] {
             let mut line = site.first.register(name).await;
             line.kitchen.report.statistics = [("pizzas_packed".to_owned(), 20)].into();
@@ -105,7 +106,7 @@ both! {
         assert_eq!((&statistics["sum"]["pizzas_packed"], &statistics["orders"]["assigned"]), (&json!(40), &json!(1)));
     }
 
-    async fn monitoring_needs_no_token(site: Site) {
+    async fn monitoring_endpoints_do_not_require_token(site: Site) {
         let _line = site.first.register("k1").await;
         site.first.place("o1").await;
         for path in ["/livez", "/readyz", "/metrics", "/openapi.json", "/", "/brigade.css"] {
@@ -119,7 +120,7 @@ both! {
         }).await;
     }
 
-    async fn roles_are_kept_apart(site: Site) {
+    async fn request_without_required_role_is_rejected(site: Site) {
         let document = json!({});
         let client = site.first.client.clone();
         for (method, path) in [(Method::GET, "/v1/kitchens"), (Method::GET, "/v1/configuration"), (Method::GET, "/v1/logs")] {

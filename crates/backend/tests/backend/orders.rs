@@ -1,4 +1,4 @@
-//! Placing, showing, quoting, following.
+//! Tests placing, showing, quoting and following orders.
 
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::Progress;
@@ -9,7 +9,7 @@ use super::kitchen::id;
 use super::support::{Site, both, wait_for};
 
 both! {
-    async fn an_order_is_placed_once_however_often_it_is_sent(site: Site) {
+    async fn repeated_request_places_order_once(site: Site) {
         let (backend, _line) = (&site.first, site.first.register("k1").await);
         let (status, body) = backend.place("o1").await;
         assert_eq!((status, body["status"].as_str()), (StatusCode::CREATED, Some("ASSIGNED")), "{body}");
@@ -21,7 +21,7 @@ both! {
         assert_eq!(body["type"], "urn:brigade:problem:idempotency-key-reused");
     }
 
-    async fn many_who_place_the_same_order_at_once_place_one(site: Site) {
+    async fn concurrent_identical_requests_create_one_order(site: Site) {
         let _line = site.first.register("k1").await;
         let calls = futures::future::join_all((0..20).map(|_| site.first.place("same"))).await;
         let created = calls.iter().filter(|(status, _)| *status == StatusCode::CREATED).count();
@@ -29,12 +29,12 @@ both! {
         assert!(calls.iter().all(|(status, _)| status.is_success()));
     }
 
-    async fn an_order_reaches_a_waiting_kitchen_at_once(site: Site) {
+    async fn order_reaches_waiting_kitchen_immediately(site: Site) {
         let mut line = site.first.register("k1").await;
         let began = std::time::Instant::now();
         let (answer, placed) = tokio::join!(line.turn(20_000), async {
-            // The kitchen is certainly waiting once its contact is on record.
-            wait_for("contact", || async { site.first.get("/v1/kitchens/k1").await["last_contact_at"].is_string() }).await;
+            // Once the backend has recorded the contact, the kitchen is certainly waiting.
+            wait_for("the kitchen's contact", || async { site.first.get("/v1/kitchens/k1").await["last_contact_at"].is_string() }).await;
             site.first.place("o1").await
         });
         assert_eq!(placed.0, StatusCode::CREATED);
@@ -43,17 +43,17 @@ both! {
         assert!(began.elapsed().as_millis() < 5_000);
     }
 
-    async fn an_order_goes_its_way_and_its_history_tells_it(site: Site) {
+    async fn history_lists_every_status_change(site: Site) {
         let mut line = site.first.register("k1").await;
         site.first.place("o1").await;
         line.turn(0).await;
         line.turn(0).await;
         assert_eq!(site.first.status("o1").await, "ACCEPTED");
         line.kitchen.work();
-        // Announced, not begun: nobody has acknowledged it.
-        assert!(line.kitchen.begun.is_empty());
+        // STARTING was reported but not acknowledged, so the order has not been started.
+        assert!(line.kitchen.started.is_empty());
         line.turn(0).await;
-        assert_eq!((site.first.status("o1").await.as_str(), line.kitchen.begun.len()), ("STARTING", 1));
+        assert_eq!((site.first.status("o1").await.as_str(), line.kitchen.started.len()), ("STARTING", 1));
         line.turn(0).await;
         assert_eq!(site.first.status("o1").await, "IN_PROGRESS");
         line.kitchen.work();
@@ -62,10 +62,10 @@ both! {
         let states: Vec<&str> = history["items"].as_array().unwrap().iter().map(|h| h["status"].as_str().unwrap()).collect();
         assert_eq!(states, ["ASSIGNED", "ACCEPTED", "STARTING", "IN_PROGRESS", "READY"]);
         assert_eq!(history["items"][0]["why_this_kitchen"]["kitchen"], "k1");
-        assert_eq!(line.kitchen.begun.len(), 1);
+        assert_eq!(line.kitchen.started.len(), 1);
     }
 
-    async fn what_nobody_can_make_is_refused_and_not_kept(site: Site) {
+    async fn order_is_rejected_if_no_kitchen_is_available(site: Site) {
         let backend = &site.first;
         let (status, body) = backend.place("o1").await;
         assert_eq!((status.as_u16(), &body["type"]), (422, &json!("urn:brigade:problem:unknown-recipe")));
@@ -82,7 +82,7 @@ both! {
         assert_eq!(status, StatusCode::NOT_FOUND);
     }
 
-    async fn a_full_pool_says_when_it_would_be_ready(site: Site) {
+    async fn order_is_rejected_with_earliest_time_if_all_kitchens_are_late(site: Site) {
         let mut line = site.first.register("k1").await;
         line.kitchen.report.quotes.values_mut().for_each(|quote| quote.p95_ms = 9_000_000);
         line.turn(0).await;
@@ -90,29 +90,29 @@ both! {
         assert_eq!((status.as_u16(), &body["earliest_ms"]), (429, &json!(9_000_000)), "{body}");
     }
 
-    async fn a_returned_order_goes_to_another_kitchen_at_once(site: Site) {
+    async fn returned_order_is_assigned_to_another_kitchen(site: Site) {
         let mut one = site.first.register("k1").await;
         let mut two = site.first.register("k2").await;
         site.first.place("o1").await;
         let had = site.first.get("/v1/orders/o1").await["kitchen"].as_str().unwrap().to_owned();
         let (first, second) = if had == "k1" { (&mut one, &mut two) } else { (&mut two, &mut one) };
         first.turn(0).await;
-        first.kitchen.tell(&id("o1"), Progress::Returned);
+        first.kitchen.report_progress(&id("o1"), Progress::Returned);
         first.turn(0).await;
         let answer = second.turn(10_000).await;
         assert_eq!((answer.assignments[0].order.as_str(), answer.assignments[0].assignment), ("o1", 2));
     }
 
-    async fn an_accepted_order_waits_until_a_kitchen_can_make_it(site: Site) {
+    async fn returned_order_waits_if_no_kitchen_is_available(site: Site) {
         let mut line = site.first.register("k1").await;
         site.first.place("o1").await;
         line.turn(0).await;
         line.kitchen.report.state = "OUT_OF_ORDER".to_owned();
         line.kitchen.report.quotes.clear();
-        line.kitchen.tell(&id("o1"), Progress::Returned);
+        line.kitchen.report_progress(&id("o1"), Progress::Returned);
         line.turn(0).await;
         assert_eq!(site.first.status("o1").await, "WAITING");
-        // It may be given the order with its first exchange, or a moment later.
+        // The kitchen may get the order in its first exchange or a moment later.
         let mut other = site.first.register("k2").await;
         while other.kitchen.held.is_empty() {
             other.turn(10_000).await;
@@ -121,7 +121,7 @@ both! {
         assert_eq!((&order["kitchen"], &order["assignment"]), (&json!("k2"), &json!(2)));
     }
 
-    async fn an_order_can_be_followed_by_long_poll_and_by_events(site: Site) {
+    async fn order_changes_can_be_polled_or_streamed(site: Site) {
         let mut line = site.first.register("k1").await;
         site.first.place("o1").await;
         let (seen, ()) = tokio::join!(site.first.get("/v1/orders/o1?after_revision=1&wait=20"), async {
@@ -131,12 +131,13 @@ both! {
         assert_eq!((seen["status"].as_str(), seen["revision"].as_u64()), (Some("ACCEPTED"), Some(2)));
         site.first.call(&site.first.client, Method::DELETE, "/v1/orders/o1", None).await;
         let url = format!("{}/v1/orders/o1/events", site.first.url);
-        // The stream ends with the order.
-        let text = Dialer::plain().http().build().expect("a client").get(url).bearer_auth(&site.first.client).send().await.unwrap().text().await.unwrap();
+        // The stream ends when the order is closed.
+        let text = Dialer::plain().http().build().expect("the client can be built")
+            .get(url).bearer_auth(&site.first.client).send().await.unwrap().text().await.unwrap();
         assert!(text.contains("id: 3") && text.contains("CANCELLED"), "{text}");
     }
 
-    async fn pages_show_every_order_once(site: Site) {
+    async fn paging_returns_every_order_once(site: Site) {
         let _line = site.first.register("k1").await;
         for n in 0..7 {
             site.first.place(&format!("o{n}")).await;
@@ -154,7 +155,7 @@ both! {
         assert_eq!(seen, (0..7).map(|n| format!("o{n}")).collect::<Vec<_>>());
     }
 
-    async fn a_quote_keeps_nothing_and_the_menu_shows_what_can_be_made(site: Site) {
+    async fn quote_does_not_create_order_and_menu_lists_recipes(site: Site) {
         let _line = site.first.register("k1").await;
         let (status, quote) = site.first.post("/v1/quotes", &json!({ "items": ["margherita", "funghi"] })).await;
         assert_eq!((status.as_u16(), quote["ready_in_ms"].as_u64()), (200, Some(460_000)), "{quote}");

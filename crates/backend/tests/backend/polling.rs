@@ -1,4 +1,4 @@
-//! Poll mode: the backend calls the kitchen's replicas, and the same exchange comes of it.
+//! Tests poll mode: the backend calls the kitchen's replicas, and the exchange works as in pull mode.
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
@@ -15,14 +15,14 @@ use tokio::sync::Notify;
 use super::kitchen::{FakeKitchen, id};
 use super::support::{Instance, Kind, Site, both, wait_for};
 
-/// A kitchen's leader, as the backend reaches it.
+/// A kitchen's leader, as seen by the backend.
 #[derive(Clone)]
 struct Leader {
     kitchen: Arc<Mutex<FakeKitchen>>,
     changed: Arc<Notify>,
-    /// It goes on with what it holds.
+    /// True if the kitchen works on its orders.
     works: Arc<AtomicBool>,
-    /// Nobody reaches it.
+    /// True if the kitchen is unreachable.
     is_down: Arc<AtomicBool>,
 }
 
@@ -53,7 +53,7 @@ async fn tell(State(leader): State<Leader>, Json(answer): Json<ExchangeAnswer>) 
         return StatusCode::SERVICE_UNAVAILABLE;
     }
     let mut kitchen = leader.kitchen.lock().unwrap();
-    kitchen.hear(&answer);
+    kitchen.receive(&answer);
     if leader.works.load(Relaxed) {
         kitchen.work();
     }
@@ -72,7 +72,7 @@ async fn start(name: &str) -> (Leader, String) {
 }
 
 async fn register(instance: &Instance, name: &str, url: &str) {
-    // The first replica is down: nobody has this port while the listener of nobody is bound to it.
+    // Nothing listens on the first URL: its port has just been released.
     let dead = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let down = format!("http://{}", dead.local_addr().unwrap());
     drop(dead);
@@ -81,24 +81,24 @@ async fn register(instance: &Instance, name: &str, url: &str) {
 }
 
 both! {
-    async fn a_polled_kitchen_cooks_like_any_other(site: Site) {
+    async fn polled_kitchen_completes_order(site: Site) {
         let (leader, url) = start("k1").await;
         register(&site.first, "k1", &url).await;
         wait_for("the first contact", || async { site.first.get("/v1/kitchens/k1").await["status"] == "NORMAL" }).await;
         let began = std::time::Instant::now();
         assert_eq!(site.first.place("o1").await.0, StatusCode::CREATED);
-        wait_for("it is ready", || async { site.first.status("o1").await == "READY" }).await;
+        wait_for("the order to be ready", || async { site.first.status("o1").await == "READY" }).await;
         assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
-        assert_eq!(leader.kitchen.lock().unwrap().begun.len(), 1);
+        assert_eq!(leader.kitchen.lock().unwrap().started.len(), 1);
     }
 
-    async fn a_polled_kitchen_that_falls_silent_keeps_its_order_until_its_lease_is_over(site: Site) {
+    async fn unreachable_polled_kitchen_keeps_order_until_lease_expires(site: Site) {
         let (leader, url) = start("k1").await;
         leader.works.store(false, Relaxed);
         register(&site.first, "k1", &url).await;
         wait_for("the first contact", || async { site.first.get("/v1/kitchens/k1").await["status"] == "NORMAL" }).await;
         site.first.place("o1").await;
-        wait_for("it is accepted", || async { site.first.status("o1").await == "ACCEPTED" }).await;
+        wait_for("the order to be accepted", || async { site.first.status("o1").await == "ACCEPTED" }).await;
         leader.is_down.store(true, Relaxed);
         leader.changed.notify_waiters();
         let mut other = site.first.register("k2").await;
@@ -109,16 +109,16 @@ both! {
             site.first.backend.round().await.unwrap();
             assert_eq!(kitchen().await, expected);
         }
-        // It announces the order before it learns that it has lost it.
+        // The kitchen reports STARTING before it learns that the order was moved.
         leader.kitchen.lock().unwrap().work();
         leader.is_down.store(false, Relaxed);
         let mine = Held { order: id("o1"), assignment: 1 };
-        wait_for("it learns", || async { leader.kitchen.lock().unwrap().revoked.contains(&mine) }).await;
-        assert!(leader.kitchen.lock().unwrap().begun.is_empty());
+        wait_for("the order to be revoked", || async { leader.kitchen.lock().unwrap().revoked.contains(&mine) }).await;
+        assert!(leader.kitchen.lock().unwrap().started.is_empty());
         assert_eq!(kitchen().await, "k2");
     }
 
-    async fn a_kitchen_that_waits_for_the_backend_is_told_at_once(site: Site) {
+    async fn polled_kitchen_gets_new_order_immediately(site: Site) {
         let (leader, url) = start("k1").await;
         register(&site.first, "k1", &url).await;
         wait_for("the first contact", || async { site.first.get("/v1/kitchens/k1").await["status"] == "NORMAL" }).await;
@@ -126,18 +126,18 @@ both! {
             let began = std::time::Instant::now();
             let order = format!("o{n}");
             site.first.place(&order).await;
-            wait_for("the kitchen has it", || async {
+            wait_for("the kitchen to receive the order", || async {
                 leader.kitchen.lock().unwrap().held.keys().any(|o| o.as_str() == order)
-                    || leader.kitchen.lock().unwrap().begun.iter().any(|h| h.order.as_str() == order)
+                    || leader.kitchen.lock().unwrap().started.iter().any(|h| h.order.as_str() == order)
             }).await;
             assert!(began.elapsed() < Duration::from_secs(2), "{:?}", began.elapsed());
-            wait_for("it is ready", || async { site.first.status(&order).await == "READY" }).await;
+            wait_for("the order to be ready", || async { site.first.status(&order).await == "READY" }).await;
         }
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_instance_takes_over_when_the_one_that_polls_is_gone() {
+async fn second_instance_takes_over_polling_when_first_stops() {
     let Some(site) = Site::open(Kind::Postgres).await else { return };
     let (leader, url) = start("k1").await;
     let second = {
@@ -147,11 +147,11 @@ async fn another_instance_takes_over_when_the_one_that_polls_is_gone() {
         site.another().await
     };
     second.ahead_ms.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-    wait_for("the second one knows it", || async {
+    wait_for("the second instance to find the kitchen", || async {
         second.get("/v1/kitchens").await["items"].as_array().is_some_and(|items| items.len() == 1)
     })
     .await;
     assert!(second.place("o1").await.0.is_success());
-    wait_for("it is ready", || async { second.status("o1").await == "READY" }).await;
-    assert_eq!(leader.kitchen.lock().unwrap().begun.len(), 1);
+    wait_for("the order to be ready", || async { second.status("o1").await == "READY" }).await;
+    assert_eq!(leader.kitchen.lock().unwrap().started.len(), 1);
 }

@@ -1,6 +1,7 @@
-//! One PostgreSQL cluster for this test binary, in a directory of its own on a unix socket, and a database for each test.
+//! Starts one PostgreSQL server for this test binary, with its own directory and Unix socket, and creates a database for each test.
 //!
-//! It ends with this process, however that ends: a shell holds a pipe to it and stops the server, by its id, when the pipe closes.
+//! The server always stops when this process ends, even if the process is killed: a shell reads from a pipe that this process holds open,
+//! and stops the server when the pipe closes.
 
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
@@ -9,7 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{LazyLock, Mutex};
 use std::time::{Duration, Instant};
 
-/// The shell's script: `$1` is the folder of the programs. Without fsync: what a power cut does is not what these tests ask.
+/// The shell's script; `$1` is the directory of the PostgreSQL programs. fsync is off, because these tests don't cover power cuts.
 const SCRIPT: &str = r#"
     set -e
     dir=$(mktemp -d /tmp/brigade-pg-XXXXXX)
@@ -26,30 +27,34 @@ const SCRIPT: &str = r#"
 struct Cluster {
     programs: PathBuf,
     dir: String,
-    /// The server ends when these do.
+    /// Closing this pipe stops the server.
     _pipe: Mutex<(Child, ChildStdin)>,
 }
 
 static CLUSTER: LazyLock<Option<Cluster>> =
-    LazyLock::new(|| programs().map(|programs| start(programs).expect("it starts")));
+    LazyLock::new(|| programs().map(|programs| start(programs).expect("PostgreSQL can be started")));
 static NEXT: AtomicU32 = AtomicU32::new(1);
 
-/// The URL of a fresh database; none where PostgreSQL is not installed, and nobody says that it must be.
+/// Creates a database and returns its URL. Returns None if PostgreSQL is not installed; panics instead if BRIGADE_NEEDS_POSTGRES is set.
 pub fn fresh() -> Option<String> {
     let Some(cluster) = &*CLUSTER else {
-        assert!(std::env::var_os("BRIGADE_NEEDS_POSTGRES").is_none(), "make test installs PostgreSQL");
-        eprintln!("PostgreSQL is not installed: not tested with it");
+        assert!(
+            std::env::var_os("BRIGADE_NEEDS_POSTGRES").is_none(),
+            "PostgreSQL is not installed: run make test, which installs it"
+        );
+        eprintln!("Skipped a test, because PostgreSQL is not installed");
         return None;
     };
     let name = format!("t{}", NEXT.fetch_add(1, Ordering::Relaxed));
     let until = Instant::now() + Duration::from_secs(60);
     loop {
         let create = Command::new(cluster.programs.join("createdb"));
-        let done = { create }.args(["-h", &cluster.dir, "-U", "postgres", &name]).output().expect("createdb is there");
+        let done =
+            { create }.args(["-h", &cluster.dir, "-U", "postgres", &name]).output().expect("createdb can be run");
         if done.status.success() {
             return Some(format!("postgres:///{name}?host={}&user=postgres", cluster.dir));
         }
-        assert!(Instant::now() < until, "no database: {}", String::from_utf8_lossy(&done.stderr));
+        assert!(Instant::now() < until, "can't create a database: {}", String::from_utf8_lossy(&done.stderr));
         std::thread::yield_now();
     }
 }
@@ -71,8 +76,8 @@ fn start(programs: PathBuf) -> std::io::Result<Cluster> {
     }
     command.args(["-c", SCRIPT, "sh"]).arg(&programs).current_dir("/tmp");
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
-    let pipe = child.stdin.take().expect("it is piped");
+    let pipe = child.stdin.take().expect("the command sets up this pipe");
     let mut dir = String::new();
-    BufReader::new(child.stdout.take().expect("it is piped")).read_line(&mut dir)?;
+    BufReader::new(child.stdout.take().expect("the command sets up this pipe")).read_line(&mut dir)?;
     Ok(Cluster { programs, dir: dir.trim().to_owned(), _pipe: Mutex::new((child, pipe)) })
 }

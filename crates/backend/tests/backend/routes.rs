@@ -1,4 +1,4 @@
-//! The API's description: what it names is there, and needs a token unless it says that it does not.
+//! Tests the OpenAPI description: every route that it lists exists, and requires a token unless it is marked as open.
 
 #[path = "../../../../tests/support/described.rs"]
 pub mod described;
@@ -20,25 +20,25 @@ fn description() -> &'static Description {
     READ.get_or_init(|| Description::read(GOLDEN))
 }
 
-/// The answer keeps to the description.
+/// Checks that a response matches the OpenAPI description.
 #[track_caller]
-pub fn check_answer(method: &str, path: &str, got: &Got) {
+pub fn check_response(method: &str, path: &str, got: &Got) {
     description().check(method, path, got);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_description_is_the_golden_file() {
+async fn openapi_document_matches_golden_file() {
     let site = Site::open(Kind::Sqlite).await.unwrap();
-    let answer = plain().get(format!("{}/openapi.json", site.first.url)).send().await.unwrap();
-    described::is_golden(&answer.text().await.unwrap(), GOLDEN);
+    let response = plain().get(format!("{}/openapi.json", site.first.url)).send().await.unwrap();
+    described::is_golden(&response.text().await.unwrap(), GOLDEN);
 }
 
 #[test]
-fn every_operation_has_a_name_a_summary_and_an_answer_and_examples_keep_to_their_schemas() {
+fn operations_and_examples_in_openapi_document_are_valid() {
     described::check_document(&description().document);
 }
 
-/// Every path and method of the description, with `{id}` filled in.
+/// Returns the method and path of every operation, with `{id}` filled in, and whether it is open.
 fn operations(description: &Value) -> Vec<(Method, String, bool)> {
     let mut found = Vec::new();
     for (path, item) in description["paths"].as_object().unwrap() {
@@ -51,7 +51,7 @@ fn operations(description: &Value) -> Vec<(Method, String, bool)> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_described_route_is_there_and_closed_unless_it_says_otherwise() {
+async fn routes_in_openapi_document_exist_and_require_token() {
     let site = Site::open(Kind::Sqlite).await.unwrap();
     let description = plain().get(format!("{}/openapi.json", site.first.url)).send().await.unwrap();
     let description: Value = description.json().await.unwrap();
@@ -62,7 +62,7 @@ async fn every_described_route_is_there_and_closed_unless_it_says_otherwise() {
         let request = Dialer::plain()
             .http()
             .build()
-            .expect("a client")
+            .expect("the client can be built")
             .request(method.clone(), format!("{}{path}", site.first.url));
         let response = request.header("content-type", "application/json").body("{}").send().await.unwrap();
         let expected = if open { StatusCode::OK } else { StatusCode::UNAUTHORIZED };
@@ -71,7 +71,7 @@ async fn every_described_route_is_there_and_closed_unless_it_says_otherwise() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whatever_is_not_described_is_a_problem() {
+async fn unknown_route_or_method_returns_problem() {
     let site = Site::open(Kind::Sqlite).await.unwrap();
     let (status, body) = site.first.call(&site.first.operator, Method::GET, "/v1/nothing", None).await;
     assert_eq!((status, body["type"].as_str()), (StatusCode::NOT_FOUND, Some("urn:brigade:problem:unknown-route")));
@@ -80,10 +80,13 @@ async fn whatever_is_not_described_is_a_problem() {
 }
 
 #[test]
-fn the_documentation_names_every_problem() {
-    let docs = include_str!("../../../../docs/BACKEND.md");
+fn documentation_lists_every_problem() {
+    let docs = include_str!("../../../../docs/orders/backend.md");
     for kind in brigade_backend::api::problems::Kind::ALL {
         let (status, word, _) = kind.spec();
-        assert!(docs.contains(&format!("| `{word}` | {status} |")), "docs/BACKEND.md lacks | `{word}` | {status} |");
+        assert!(
+            docs.contains(&format!("| `{word}` | {status} |")),
+            "docs/orders/backend.md lacks | `{word}` | {status} |"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! The state machine of an order, every state with every input, as a golden file. `UPDATE_GOLDEN=1` writes it anew.
+//! Tests the state machine of an order: every input in every state, compared with a golden file. `UPDATE_GOLDEN=1` rewrites the file.
+//! "k1, 3" means kitchen k1 with assignment number 3.
 
 use std::fmt::Write;
 
@@ -22,18 +23,18 @@ fn inputs() -> Vec<(String, Input)> {
     let (k1, k2) = (id("k1"), id("k2"));
     let mut inputs = vec![
         ("assign to k2".to_owned(), Input::Assign(k2.clone())),
-        ("k1's lease over, to k2".to_owned(), Input::Move { from: k1.clone(), to: k2.clone() }),
-        ("k2's lease over, to k1".to_owned(), Input::Move { from: k2.clone(), to: k1.clone() }),
+        ("lease expired, k1 to k2".to_owned(), Input::Move { from: k1.clone(), to: k2.clone() }),
+        ("lease expired, k2 to k1".to_owned(), Input::Move { from: k2.clone(), to: k1.clone() }),
         ("client cancels".to_owned(), Input::Cancel),
         ("given up".to_owned(), Input::Fail),
-        ("READY of k1 under 2".to_owned(), Input::News(k1.clone(), 2, Progress::Ready)),
-        ("RETURNED of k2 under 3".to_owned(), Input::News(k2, 3, Progress::Returned)),
+        ("k1, 2: READY".to_owned(), Input::News(k1.clone(), 2, Progress::Ready)),
+        ("k2, 3: RETURNED".to_owned(), Input::News(k2, 3, Progress::Returned)),
     ];
-    inputs.extend(PROGRESS.map(|p| (format!("{} of k1 under 3", p.as_str()), Input::News(k1.clone(), 3, p))));
+    inputs.extend(PROGRESS.map(|p| (format!("k1, 3: {}", p.as_str()), Input::News(k1.clone(), 3, p))));
     inputs
 }
 
-/// Every standing that an order can have.
+/// Returns a standing for each combination of state, kitchen and requested cancellation that can occur.
 fn standings() -> Vec<Standing> {
     let of = |state: State, kitchen: Option<&str>, cancel_requested| Standing {
         state,
@@ -55,13 +56,13 @@ fn standings() -> Vec<Standing> {
 
 fn word(standing: &Standing) -> String {
     let kitchen =
-        standing.kitchen.as_ref().map_or("nobody's".to_owned(), |k| format!("{k} under {}", standing.assignment));
+        standing.kitchen.as_ref().map_or("no kitchen".to_owned(), |k| format!("{k}, {}", standing.assignment));
     let cancel = if standing.cancel_requested { ", cancel requested" } else { "" };
     format!("{} ({kitchen}{cancel})", standing.state)
 }
 
 #[test]
-fn every_state_with_every_input_is_as_the_golden_file_shows() {
+fn order_transitions_match_golden_file() {
     let mut table = String::new();
     for standing in standings() {
         writeln!(table, "{}", word(&standing)).unwrap();
@@ -77,11 +78,11 @@ fn every_state_with_every_input_is_as_the_golden_file_shows() {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(path, &table).unwrap();
     }
-    assert_eq!(table, std::fs::read_to_string(path).unwrap(), "UPDATE_GOLDEN=1 writes {path} anew");
+    assert_eq!(table, std::fs::read_to_string(path).unwrap(), "set UPDATE_GOLDEN=1 to rewrite {path}");
 }
 
 #[test]
-fn what_has_ended_never_changes_but_for_handing_out() {
+fn closed_order_changes_only_from_ready_to_collected() {
     for standing in standings().into_iter().filter(|s| !s.state.is_open()) {
         for (name, input) in inputs() {
             if let Verdict::Change(after) = standing.decide(&input) {
@@ -92,9 +93,9 @@ fn what_has_ended_never_changes_but_for_handing_out() {
 }
 
 #[test]
-fn what_may_be_begun_changes_its_kitchen_by_that_kitchens_word_only() {
-    let begun = |s: &Standing| matches!(s.state, State::Starting | State::InProgress);
-    for standing in standings().into_iter().filter(begun) {
+fn started_order_stays_assigned_to_kitchen_unless_returned_or_failed() {
+    let started = |s: &Standing| matches!(s.state, State::Starting | State::InProgress);
+    for standing in standings().into_iter().filter(started) {
         for (name, input) in inputs() {
             let Verdict::Change(after) = standing.decide(&input) else { continue };
             let given_up = matches!(input, Input::News(_, 3, Progress::Returned) | Input::Fail);

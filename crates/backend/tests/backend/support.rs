@@ -1,4 +1,4 @@
-//! A backend on a port of the system, on a database of its own, and callers of it.
+//! Test support: starts a backend on a free port with its own database, and calls it.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -19,14 +19,14 @@ use super::kitchen::FakeKitchen;
 use super::postgres;
 use super::routes::described::Got;
 
-/// Which database a test runs against.
+/// The database that a test runs against.
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {
     Sqlite,
     Postgres,
 }
 
-/// A test for each database: `both! { async fn name(site: Site) { … } }`.
+/// Defines a test for each database: `both! { async fn name(site: Site) { … } }`.
 macro_rules! both {
     ($(async fn $name:ident($site:ident: Site) $body:block)*) => {
         $(
@@ -35,7 +35,7 @@ macro_rules! both {
                 async fn check(mut $site: Site) { let _ = &mut $site; $body }
                 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
                 async fn sqlite() {
-                    check(Site::open($crate::support::Kind::Sqlite).await.expect("SQLite is always there")).await;
+                    check(Site::open($crate::support::Kind::Sqlite).await.expect("SQLite is always available")).await;
                 }
                 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
                 async fn postgres() {
@@ -47,25 +47,25 @@ macro_rules! both {
 }
 pub(crate) use both;
 
-/// A client that takes plain connections.
+/// Creates an HTTP client without TLS.
 pub fn plain() -> reqwest::Client {
-    Dialer::plain().http().build().expect("a client")
+    Dialer::plain().http().build().expect("the client can be built")
 }
 
-/// A database, and one instance over it.
+/// A database with one backend instance.
 pub struct Site {
     pub options: Options,
     pub first: Instance,
     _dir: tempfile::TempDir,
 }
 
-/// One instance.
+/// A running backend instance.
 pub struct Instance {
     pub backend: Backend,
     pub url: String,
     pub operator: String,
     pub client: String,
-    /// Its monotonic clock is ahead of the machine's by so many milliseconds.
+    /// How far the instance's monotonic clock is ahead of the machine's, in milliseconds.
     pub ahead_ms: Arc<AtomicU64>,
     stop: CancellationToken,
     http: reqwest::Client,
@@ -89,7 +89,7 @@ impl Site {
         Some(Self { options, first, _dir: dir })
     }
 
-    /// Another instance over the same database.
+    /// Starts another instance with the same database.
     pub async fn another(&self) -> Instance {
         Instance::start(self.options.clone()).await
     }
@@ -108,7 +108,15 @@ impl Instance {
         let token = |role, name: &str| backend.issue_token(Holder { role, name: name.to_owned() });
         let operator = token(Role::Operator, "ann").await.unwrap();
         let client = token(Role::Client, "shop").await.unwrap();
-        Self { backend, url, operator, client, ahead_ms, stop, http: Dialer::plain().http().build().expect("a client") }
+        Self {
+            backend,
+            url,
+            operator,
+            client,
+            ahead_ms,
+            stop,
+            http: Dialer::plain().http().build().expect("the client can be built"),
+        }
     }
 
     pub async fn call(&self, token: &str, method: Method, path: &str, body: Option<&Value>) -> (StatusCode, Value) {
@@ -121,7 +129,7 @@ impl Instance {
         let response = self.http.execute(request).await.unwrap();
         let (status, headers) = (response.status(), response.headers().clone());
         let text = response.text().await.unwrap();
-        crate::routes::check_answer(&method, &path, &Got { status: status.as_u16(), headers: &headers, text: &text });
+        crate::routes::check_response(&method, &path, &Got { status: status.as_u16(), headers: &headers, text: &text });
         (status, serde_json::from_str(&text).unwrap_or(Value::String(text)))
     }
 
@@ -139,7 +147,7 @@ impl Instance {
         self.call(&self.operator, Method::POST, path, Some(body)).await
     }
 
-    /// Places an order of one margherita.
+    /// Places an order for one margherita.
     pub async fn place(&self, order: &str) -> (StatusCode, Value) {
         let body = json!({ "items": ["margherita"] });
         self.call(&self.client, Method::PUT, &format!("/v1/orders/{order}"), Some(&body)).await
@@ -149,7 +157,7 @@ impl Instance {
         self.get(&format!("/v1/orders/{order}")).await["status"].as_str().unwrap().to_owned()
     }
 
-    /// Registers a kitchen, and lets it report.
+    /// Registers a kitchen and sends its first report.
     pub async fn register(&self, name: &str) -> Line {
         let (status, body) = self.put(&format!("/v1/kitchens/{name}"), &json!({})).await;
         assert_eq!(status, StatusCode::CREATED, "{body}");
@@ -164,7 +172,7 @@ impl Instance {
     }
 }
 
-/// A kitchen with its connection to an instance.
+/// A kitchen and its connection to a backend instance.
 pub struct Line {
     pub kitchen: FakeKitchen,
     pub token: String,
@@ -173,14 +181,14 @@ pub struct Line {
 }
 
 impl Line {
-    /// One exchange.
+    /// Performs one exchange.
     pub async fn turn(&mut self, wait_ms: u64) -> ExchangeAnswer {
         let answer = self.send(&self.kitchen.request(), wait_ms).await;
-        self.kitchen.hear(&answer);
+        self.kitchen.receive(&answer);
         answer
     }
 
-    /// Sends a request as it is.
+    /// Sends a request without passing the answer to the kitchen.
     pub async fn send(&self, request: &ExchangeRequest, wait_ms: u64) -> ExchangeAnswer {
         let (status, body) = self.try_send(&self.kitchen.id, &serde_json::to_value(request).unwrap(), wait_ms).await;
         assert_eq!(status, StatusCode::OK, "{body}");
@@ -194,11 +202,11 @@ impl Line {
     }
 }
 
-/// Asks again and again until it is so.
+/// Checks `condition` repeatedly until it returns true. Panics after 20 s.
 pub async fn wait_for<F: Future<Output = bool>>(what: &str, mut condition: impl FnMut() -> F) {
     let until = Instant::now() + Duration::from_secs(20);
     while !condition().await {
-        assert!(Instant::now() < until, "not in time: {what}");
+        assert!(Instant::now() < until, "timed out waiting for {what}");
         tokio::task::yield_now().await;
     }
 }

@@ -1,4 +1,4 @@
-//! Two instances over one database: what one does, the other one knows, and no order is ever in two kitchens.
+//! Tests two backend instances that share a database: each notices the other's changes, and no order is ever started in two kitchens.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,11 +16,11 @@ async fn site() -> Option<Site> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_placed_at_one_instance_reaches_a_kitchen_that_waits_at_the_other() {
+async fn order_reaches_kitchen_connected_to_other_instance() {
     let Some(site) = site().await else { return };
     let second = site.another().await;
     let mut line = site.first.register("k1").await;
-    wait_for("the other instance knows the kitchen", || async {
+    wait_for("the other instance to find the kitchen", || async {
         second.get("/v1/menu").await["items"].as_array().is_some_and(|items| !items.is_empty())
     })
     .await;
@@ -32,7 +32,7 @@ async fn an_order_placed_at_one_instance_reaches_a_kitchen_that_waits_at_the_oth
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cancellation_and_a_start_at_the_same_moment_leave_one_truth() {
+async fn concurrent_cancel_and_start_give_consistent_status() {
     let Some(site) = site().await else { return };
     let second = site.another().await;
     let mut line = site.first.register("k1").await;
@@ -52,28 +52,35 @@ async fn a_cancellation_and_a_start_at_the_same_moment_leave_one_truth() {
     };
     let (cancelled, _) = tokio::join!(futures::future::join_all(orders.iter().map(cancel)), line.turn(0));
     assert!(cancelled.iter().all(|(status, _)| status.is_success()), "{cancelled:?}");
-    let mut begun = 0;
+    let mut started = 0;
     for order in &orders {
         let row = second.get(&format!("/v1/orders/{order}")).await;
-        let is_begun = line.kitchen.begun.iter().any(|held| held.order.as_str() == order);
-        let expected = if is_begun { "STARTING" } else { "CANCELLED" };
+        let is_started = line.kitchen.started.iter().any(|held| held.order.as_str() == order);
+        let expected = if is_started { "STARTING" } else { "CANCELLED" };
         assert_eq!((row["status"].as_str(), &row["cancel_requested"]), (Some(expected), &Value::Bool(true)), "{row}");
-        begun += usize::from(is_begun);
+        started += usize::from(is_started);
     }
-    eprintln!("{begun} of {} had begun", orders.len());
+    eprintln!("{started} of {} orders had been started before they were cancelled", orders.len());
 }
 
-/// A kitchen that works, loses answers, returns orders, falls silent until its order is moved, and changes between the instances.
-async fn cook(mut line: Line, urls: [String; 2], client: String, seed: usize, stop: Arc<AtomicBool>) -> Line {
+/// Simulates a kitchen that processes orders and switches between the instances. It sometimes loses an answer, returns an order, or stays
+/// silent until its order has moved.
+async fn simulate_kitchen(
+    mut line: Line,
+    urls: [String; 2],
+    client: String,
+    seed: usize,
+    stop: Arc<AtomicBool>,
+) -> Line {
     let mut turn = seed;
     while !stop.load(Ordering::Relaxed) {
         turn = turn.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         line.url.clone_from(&urls[(turn >> 33) % 2]);
         let accepted = line.kitchen.held.iter().find(|(_, mine)| mine.progress == Progress::Accepted);
         match ((turn >> 40) % 10, accepted.map(|(order, _)| order.clone())) {
-            // What it heard is lost, and what it says is repeated.
+            // The answer is lost, and the next request repeats this one.
             (0, _) => drop(line.send(&line.kitchen.request(), 0).await),
-            (1 | 2, Some(order)) => line.kitchen.tell(&order, Progress::Returned),
+            (1 | 2, Some(order)) => line.kitchen.report_progress(&order, Progress::Returned),
             (3, Some(order)) => wait_until_moved(&line, &client, &order).await,
             _ => line.kitchen.work(),
         }
@@ -82,7 +89,8 @@ async fn cook(mut line: Line, urls: [String; 2], client: String, seed: usize, st
     line
 }
 
-/// Says nothing until the order is another kitchen's, or for four seconds: an instance looks every second, and must have seen the same beat twice.
+/// Sends nothing until the order has moved to another kitchen, for at most four seconds. Moving takes a while: an instance reads the exchange
+/// counters once a second, and must see the same value twice.
 async fn wait_until_moved(line: &Line, client: &str, order: &Id) {
     let until = Instant::now() + Duration::from_secs(4);
     let mut revision = 0;
@@ -97,18 +105,18 @@ async fn wait_until_moved(line: &Line, client: &str, order: &Id) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_is_never_in_two_kitchens() {
+async fn order_is_started_by_exactly_one_kitchen() {
     let Some(mut site) = site().await else { return };
-    // Leases of 0.3 s and a margin of 0.1 s, so that moves happen all the time. The kitchens' clocks stand still, so that theirs never end: only
-    // STARTING keeps them apart, which is the harder case.
+    // With a lease of 0.3 s and a margin of 0.1 s, orders move constantly. The kitchens' clocks stand still, so the kitchens never consider
+    // their leases expired. Only the STARTING rule then keeps two kitchens from starting the same order, which is the harder case.
     (site.options.lease_ms, site.options.margin_ms, site.options.unreachable_ms) = (300, 100, 150);
     let [one, two] = [site.another().await, site.another().await];
     let urls = [one.url.clone(), two.url.clone()];
     let stop = Arc::new(AtomicBool::new(false));
-    let mut cooks = Vec::new();
+    let mut kitchens = Vec::new();
     for n in 0..6 {
         let line = one.register(&format!("k{n}")).await;
-        cooks.push(tokio::spawn(cook(line, urls.clone(), one.client.clone(), n + 1, stop.clone())));
+        kitchens.push(tokio::spawn(simulate_kitchen(line, urls.clone(), one.client.clone(), n + 1, stop.clone())));
     }
     one.backend.round().await.unwrap();
     two.backend.round().await.unwrap();
@@ -122,17 +130,17 @@ async fn an_order_is_never_in_two_kitchens() {
         let results = futures::future::join_all(numbers.iter().map(|n| place(*n))).await;
         placed.extend(numbers.into_iter().zip(results).filter(|(_, ok)| *ok).map(|(n, _)| n));
     }
-    assert!(placed.len() > 50, "only {} of 200 were taken", placed.len());
-    wait_for("every order ends", || async {
+    assert!(placed.len() > 50, "only {} of 200 orders were accepted", placed.len());
+    wait_for("all orders to be closed", || async {
         one.get("/v1/orders?status=open&limit=1").await["items"].as_array().is_some_and(Vec::is_empty)
     })
     .await;
     stop.store(true, Ordering::Relaxed);
-    let lines: Vec<Line> = futures::future::join_all(cooks).await.into_iter().map(Result::unwrap).collect();
-    let mut begun: BTreeMap<Held, Vec<String>> = BTreeMap::new();
+    let lines: Vec<Line> = futures::future::join_all(kitchens).await.into_iter().map(Result::unwrap).collect();
+    let mut started: BTreeMap<Held, Vec<String>> = BTreeMap::new();
     for line in &lines {
-        for held in &line.kitchen.begun {
-            begun.entry(held.clone()).or_default().push(line.kitchen.id.to_string());
+        for held in &line.kitchen.started {
+            started.entry(held.clone()).or_default().push(line.kitchen.id.to_string());
         }
     }
     let (mut given, mut moved) = (0, 0);
@@ -140,20 +148,20 @@ async fn an_order_is_never_in_two_kitchens() {
         let order = format!("o{n}");
         let history = one.get(&format!("/v1/orders/{order}/history")).await;
         let lines = history["items"].as_array().unwrap();
-        judge(&order, lines);
+        check_history(&order, lines);
         given +=
             lines.iter().filter(|line| line["assignment"].as_u64() > Some(1) && line["status"] == "ASSIGNED").count();
         moved += lines.iter().filter(|line| line["what"].as_str().is_some_and(|w| w.starts_with("moved"))).count();
         let kitchens: Vec<&String> =
-            begun.iter().filter(|(held, _)| held.order.as_str() == order).flat_map(|(_, k)| k).collect();
-        assert_eq!(kitchens.len(), 1, "{order} was begun by {kitchens:?}: {history}");
+            started.iter().filter(|(held, _)| held.order.as_str() == order).flat_map(|(_, k)| k).collect();
+        assert_eq!(kitchens.len(), 1, "{order} was started by {kitchens:?}: {history}");
     }
-    let seen = format!("{} taken, {given} given to a second kitchen, {moved} of them moved", placed.len());
-    assert!(given > 5 && moved > 0, "this proves little: {seen}");
+    let seen = format!("{} orders accepted, {given} reassigned, {moved} of them because a lease expired", placed.len());
+    assert!(given > 5 && moved > 0, "too few orders changed kitchens: {seen}");
 }
 
-/// One order's history: revisions without gap, one kitchen for each assignment, one end.
-fn judge(order: &str, lines: &[Value]) {
+/// Checks the history of one order: revisions without gaps, one kitchen for each assignment, and READY at the end.
+fn check_history(order: &str, lines: &[Value]) {
     let mut owner: BTreeMap<u64, String> = BTreeMap::new();
     for (i, line) in lines.iter().enumerate() {
         assert_eq!(line["revision"].as_u64(), Some(i as u64 + 1), "{order}: {lines:?}");
@@ -163,8 +171,8 @@ fn judge(order: &str, lines: &[Value]) {
             assert!(before.is_none_or(|before| before == kitchen), "{order} has two kitchens: {lines:?}");
         }
     }
-    let begun: Vec<u64> =
+    let started: Vec<u64> =
         lines.iter().filter(|l| l["status"] == "STARTING").filter_map(|l| l["assignment"].as_u64()).collect();
-    assert!(begun.windows(2).all(|pair| pair[0] == pair[1]), "{order} was begun under two assignments: {lines:?}");
+    assert!(started.windows(2).all(|pair| pair[0] == pair[1]), "{order} was started under two assignments: {lines:?}");
     assert_eq!(lines.last().map(|l| l["status"] == "READY"), Some(true), "{order}: {lines:?}");
 }

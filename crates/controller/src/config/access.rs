@@ -1,4 +1,4 @@
-//! Who may use the API of this node.
+//! Settings for access to this node's API.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -8,21 +8,22 @@ use serde::{Deserialize, Serialize};
 use crate::http::access::{self, FAILURES_PER_MIN, Mode, Options, REQUESTS_PER_S};
 use brigade_kitchen::TokenHash;
 
-/// A token of the configuration has at least so many characters: 128 bits in hexadecimal digits.
+/// Minimum length of the configured admin token, in characters: 128 bits as hexadecimal digits.
 const TOKEN_LENGTH_MIN: usize = 32;
 
-/// Who may use the API of this node. The same on each node.
+/// Settings for access to the API. They must be the same on every node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct AccessConfig {
-    /// Whether tokens are asked for. `open` is for loopback alone.
+    /// Whether requests need a token. `open` is allowed only if the API listens on loopback.
     pub mode: Mode,
-    /// A file that holds an admin's token, good beside those of the kitchen; without it the first one is drawn by a node.
+    /// File with an admin token, which is valid in addition to the kitchen's own tokens. If this is not set, the leader
+    /// generates the first admin token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub admin_token_file: Option<PathBuf>,
-    /// How many requests a second one token is good for.
+    /// Maximum number of requests per second for each token.
     pub requests_per_s: u64,
-    /// How many requests a minute without a good token are answered as such, for each address.
+    /// Maximum number of requests per minute without a valid token, for each client address.
     pub failures_per_min: u64,
 }
 
@@ -34,17 +35,17 @@ impl Default for AccessConfig {
 }
 
 impl AccessConfig {
-    /// Everybody who reaches the API may do everything.
+    /// Returns a configuration without tokens: every client that can reach the API has full access.
     pub fn open() -> Self {
         Self { mode: Mode::Open, ..Self::default() }
     }
 
-    /// Closed, with the admin's token in this file.
+    /// Returns a configuration that requires tokens, with the admin token in this file.
     pub fn closed(admin_token_file: PathBuf) -> Self {
         Self { admin_token_file: Some(admin_token_file), ..Self::default() }
     }
 
-    /// The API's options; Err when the file can't be used.
+    /// Returns the options for the API. Fails if the token file can't be used.
     pub fn options(&self, data_dir: &Path) -> Result<Options, String> {
         Ok(Options {
             mode: self.mode,
@@ -55,13 +56,13 @@ impl AccessConfig {
         })
     }
 
-    /// What contradicts itself.
+    /// Returns all errors in these settings.
     pub(super) fn faults(&self, listens: Option<SocketAddr>) -> Vec<String> {
         let mut faults = Vec::new();
         if let Some(address) = listens.filter(|address| self.mode == Mode::Open && !address.ip().is_loopback()) {
-            let why = "whoever reaches that could do everything";
+            let why = "anyone who can reach that address has full access";
             faults.push(format!(
-                "access.mode is open and the API listens at {address}: {why}. Use tokens, or listen on loopback"
+                "access.mode is open, and the API listens on {address}: {why}. Use tokens, or listen on loopback"
             ));
         }
         for (name, value) in [("requests_per_s", self.requests_per_s), ("failures_per_min", self.failures_per_min)] {
@@ -74,14 +75,14 @@ impl AccessConfig {
     }
 }
 
-/// What is kept of the token in a file.
+/// Returns the hash of the token in a file.
 fn read(path: &Path) -> Result<TokenHash, String> {
     let text = std::fs::read_to_string(path);
     let text = text.map_err(|error| format!("access.admin_token_file {} can't be read: {error}", path.display()))?;
     let (token, length) = (text.trim(), text.trim().chars().count());
     if length < TOKEN_LENGTH_MIN || token.contains(char::is_whitespace) {
         return Err(format!(
-            "access.admin_token_file {} holds no token: one word of at least {TOKEN_LENGTH_MIN} characters is wanted, as `openssl rand -hex 32` prints it",
+            "access.admin_token_file {} does not contain a valid token: use one word of at least {TOKEN_LENGTH_MIN} characters, such as the output of `openssl rand -hex 32`",
             path.display()
         ));
     }
@@ -97,14 +98,14 @@ mod tests {
     }
 
     #[test]
-    fn access_is_closed_unless_said_otherwise() {
+    fn access_requires_tokens_by_default() {
         let config: AccessConfig = toml::from_str("").unwrap();
         assert_eq!((config.mode, config.faults(at("0.0.0.0:7400"))), (Mode::Tokens, vec![]));
         assert!(toml::from_str::<AccessConfig>("mode = \"closed\"").is_err());
     }
 
     #[test]
-    fn open_access_is_for_loopback_alone() {
+    fn open_access_on_non_loopback_address_is_rejected() {
         let config: AccessConfig = toml::from_str("mode = \"open\"").unwrap();
         assert_eq!(config, AccessConfig::open());
         for address in ["127.0.0.1:7400", "[::1]:7400"] {
@@ -116,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_file_holds_one_long_word_which_is_not_shown() {
+    fn admin_token_must_be_long_and_is_not_in_debug_output() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("token");
         let config = AccessConfig::closed(path.clone());
@@ -132,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_limit_of_nothing_is_refused() {
+    fn limits_out_of_range_are_rejected() {
         let config = AccessConfig { requests_per_s: 0, failures_per_min: 2_000_000, ..AccessConfig::default() };
         assert_eq!(config.faults(None).len(), 2);
     }

@@ -1,56 +1,58 @@
-//! How a kitchen is tied to the main backend.
+//! A kitchen's connection to the main backend.
 
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::leader::backend_sync::{self, Terms};
+use crate::leader::backend_sync::{self, ChangeLimits};
 use brigade_kitchen::Millis;
 use brigade_net::tls::{self, Dialer};
 
-/// Who opens the connection.
+/// The side that opens the connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Mode {
-    /// The kitchen: it needs no address that the backend can reach.
+    /// The kitchen connects to the backend, so the backend does not need to reach the kitchen.
     #[default]
     Pull,
-    /// The backend, at the API of any replica.
+    /// The backend connects to the API of any replica.
     Poll,
 }
 
-/// How a kitchen is tied to the main backend.
+/// Settings for a kitchen's connection to the main backend.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BackendConfig {
-    /// Who opens the connection.
+    /// The side that opens the connection.
     #[serde(default)]
     pub mode: Mode,
-    /// `http://host:port` of the backend's instances, tried in turn. In pull mode at least one.
+    /// URLs of the backend's instances (`http://host:port`), tried in turn. Pull mode needs at least one.
     #[serde(default)]
     pub urls: Vec<String>,
-    /// The kitchen's token at the backend.
+    /// Token with which the kitchen authenticates to the backend.
     #[serde(default)]
     pub token: Option<String>,
-    /// A file that holds it, instead.
+    /// File that contains the token. Use either this or `token`.
     #[serde(default)]
     pub token_file: Option<PathBuf>,
-    /// Who signs the backend's certificate (PEM), for `https://`; None: whom this machine trusts.
+    /// CA certificate (PEM) for verifying the backend's certificate, if its URLs begin with `https://`. None: the
+    /// system's trust store is used.
     #[serde(default)]
     pub ca: Option<PathBuf>,
-    /// How long the backend keeps a question for orders waiting, in milliseconds: 100 to 30,000.
+    /// Maximum time that the backend may keep a request for orders open, in milliseconds: 100 to 30,000.
     #[serde(default = "wait_ms")]
     pub wait_ms: Millis,
-    /// So long before the end of its lease an order of the backend is not begun any more, in milliseconds.
+    /// Safety margin at the end of the assignment lease, in milliseconds. During this time, the kitchen starts no
+    /// backend orders.
     #[serde(default = "lease_margin_ms")]
     pub lease_margin_ms: Millis,
-    /// Whether the backend may change recipes and settings. None: in pull mode, where this file names the backend, and not in poll mode, where
-    /// any holder of a token of role `backend` can be it.
+    /// Whether the backend may change recipes and settings. Default: true in pull mode, in which this file specifies the
+    /// backend, and false in poll mode, in which any client with a token for the role `backend` can act as the backend.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accept_configuration: Option<bool>,
 }
 
-/// Without the token.
+/// Omits the token.
 impl std::fmt::Debug for BackendConfig {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "BackendConfig({:?} {:?})", self.mode, self.urls)
@@ -66,12 +68,12 @@ fn lease_margin_ms() -> Millis {
 }
 
 impl BackendConfig {
-    /// A kitchen that pulls from these instances, with the usual timing.
+    /// Returns the settings for a kitchen that connects to these instances, with the default timing.
     pub fn pull(urls: Vec<String>, token: String) -> Self {
         Self { mode: Mode::Pull, urls, token: Some(token), ..Self::poll() }
     }
 
-    /// A kitchen that the backend comes to, with the usual timing.
+    /// Returns the settings for a kitchen that the backend connects to, with the default timing.
     pub fn poll() -> Self {
         let (wait_ms, lease_margin_ms) = (wait_ms(), lease_margin_ms());
         Self {
@@ -86,21 +88,21 @@ impl BackendConfig {
         }
     }
 
-    /// The sync worker's options.
+    /// Returns the options for the worker that synchronizes with the backend.
     pub fn options(&self) -> backend_sync::Options {
         backend_sync::Options {
             urls: if self.mode == Mode::Pull { self.urls.clone() } else { Vec::new() },
             token: self.read_token().unwrap_or_default(),
             dialer: self.dialer().unwrap_or_default(),
             wait_ms: self.wait_ms,
-            terms: self.terms(),
+            change_limits: self.change_limits(),
         }
     }
 
-    /// Returns the limits on what the backend may decide.
-    pub fn terms(&self) -> Terms {
+    /// Returns the limits on the changes that the backend may make.
+    pub fn change_limits(&self) -> ChangeLimits {
         let accept_configuration = self.accept_configuration.unwrap_or(self.mode == Mode::Pull);
-        Terms { margin_ms: self.lease_margin_ms, accept_configuration }
+        ChangeLimits { margin_ms: self.lease_margin_ms, accept_configuration }
     }
 
     fn dialer(&self) -> Result<Dialer, tls::Error> {
@@ -121,14 +123,14 @@ impl BackendConfig {
         }
     }
 
-    /// What contradicts itself.
+    /// Returns all errors in these settings.
     pub(super) fn faults(&self) -> Vec<String> {
         let mut faults = Vec::new();
         if self.mode == Mode::Pull && self.urls.is_empty() {
-            faults.push("backend.urls is empty: name at least one, as http://host:port".to_owned());
+            faults.push("backend.urls is empty: add at least one, such as http://host:port".to_owned());
         }
         let wrong = self.urls.iter().filter(|url| reqwest::Url::parse(url).is_err());
-        faults.extend(wrong.map(|url| format!("backend.urls: {url:?} is no URL: use http://host:port")));
+        faults.extend(wrong.map(|url| format!("backend.urls: {url:?} is not a URL: use http://host:port")));
         if !(100..=30_000).contains(&self.wait_ms) {
             faults.push(format!("backend.wait_ms is {}: use 100 to 30000", self.wait_ms));
         }
@@ -150,14 +152,14 @@ mod tests {
     }
 
     #[test]
-    fn a_url_and_a_token_are_enough() {
+    fn only_url_and_token_are_required() {
         let config = config("urls = [\"http://127.0.0.1:8080\"]\ntoken = \"t\"");
         assert_eq!(config.faults(), Vec::<String>::new());
         assert_eq!((config.options().wait_ms, config.options().token.as_str()), (10_000, "t"));
     }
 
     #[test]
-    fn what_is_missing_or_double_is_named() {
+    fn missing_and_conflicting_keys_are_rejected() {
         assert_eq!(config("").faults().len(), 2);
         assert!(config("mode = \"poll\"").faults().is_empty());
         let both = config("urls = [\"http://x\"]\ntoken = \"t\"\ntoken_file = \"/no/such\"");
@@ -167,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_not_shown() {
+    fn debug_output_omits_token() {
         let config = config("urls = [\"http://x\"]\ntoken = \"secret\"");
         assert!(!format!("{config:?} {:?}", config.options()).contains("secret"));
     }

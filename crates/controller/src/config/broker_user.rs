@@ -1,27 +1,25 @@
-//! User and password at the brokers.
+//! User name and password for the brokers.
 
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-/// Passwords in examples, which are refused.
+/// Placeholder passwords from the examples, which are rejected.
 const PLACEHOLDERS: [&str; 2] = ["change-me", "changeme"];
 
-/// User and password at the brokers.
+/// User name and password for the brokers.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BrokerUser {
-    /// Name.
     pub name: String,
-    /// Password.
     #[serde(default)]
     pub password: Option<String>,
-    /// A file that holds it, instead.
+    /// File that contains the password. Use either this or `password`.
     #[serde(default)]
     pub password_file: Option<PathBuf>,
 }
 
-/// Without the password.
+/// Omits the password.
 impl std::fmt::Debug for BrokerUser {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "BrokerUser({})", self.name)
@@ -29,16 +27,16 @@ impl std::fmt::Debug for BrokerUser {
 }
 
 impl BrokerUser {
-    /// What the brokers are shown.
+    /// Returns the user name and the password.
     pub fn credentials(&self) -> (String, String) {
         (self.name.clone(), self.read_password().unwrap_or_default())
     }
 
-    /// What contradicts itself.
+    /// Returns the error in these settings, if there is one.
     pub(super) fn fault(&self) -> Option<String> {
         match self.read_password() {
             Ok(password) if PLACEHOLDERS.contains(&password.as_str()) => Some(
-                "broker_user: the password is the placeholder of the examples: create one with `openssl rand -hex 32`"
+                "broker_user still has the placeholder password from the examples: create a new one with `openssl rand -hex 32`"
                     .to_owned(),
             ),
             Ok(_) => None,
@@ -63,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_password_stands_in_the_configuration_or_in_a_file_and_is_not_shown() {
+    fn password_can_be_given_directly_or_in_file() {
         let user = |text: &str| toml::from_str::<BrokerUser>(text).unwrap();
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("password");

@@ -1,4 +1,5 @@
-//! What contradicts itself in a configuration, and what deserves a second look. Nothing here opens a port or a directory.
+//! Checks a configuration for errors, and for valid settings that should be reviewed. Opens neither ports nor the data
+//! directory.
 
 use std::net::SocketAddr;
 
@@ -9,10 +10,10 @@ use brigade_kitchen::{NodeId, Recipe, Refusal, Rules};
 
 use super::{Config, Error, NodeConfig};
 
-/// The largest incarnation: epochs stay below 2^53, which every JSON reader reads exactly.
+/// Maximum incarnation. It keeps epochs below 2^53, so that every JSON parser reads them exactly.
 pub const INCARNATION_MAX: u32 = 8_191;
 
-/// Every fault, the gravest first.
+/// Returns all errors in the configuration, most serious first.
 pub(super) fn faults(config: &Config) -> Vec<Error> {
     let mut faults = Vec::new();
     nodes(config, &mut faults);
@@ -41,24 +42,27 @@ fn nodes(config: &Config, faults: &mut Vec<Error>) {
         }
     }
     if !config.nodes.is_empty() && config.nodes.iter().all(|n| n.witness) {
-        faults.push(Error::Value("nodes: every one is a witness, and none could be in charge".to_owned()));
+        faults.push(Error::Value(
+            "nodes: all nodes are witnesses, so none can take charge. Remove `witness` from at least one".to_owned(),
+        ));
     }
     faults.extend(shared_address(config));
     faults.extend(plain_peers(config));
 }
 
-/// Without certificates the peer port does not authenticate, and its entries can add an administrator.
+/// Rejects a peer port without TLS on a non-loopback address. Without TLS, peers are not authenticated, so anyone could
+/// send log entries that add an administrator.
 fn plain_peers(config: &Config) -> Option<Error> {
     let (peer, _) = config.listen_addresses().ok()?;
     let is_open = config.tls.is_none() && !config.peers_trust_network && !peer.ip().is_loopback();
     is_open.then(|| {
         Error::Value(format!(
-            "the peer port {peer} accepts connections without TLS: anyone who reaches it can take over the kitchen. Set tls.dir (`brigade certs issue` makes the certificates), or accept the risk with peers_trust_network = true"
+            "the peer port {peer} accepts connections without TLS: anyone who can reach it can take over the kitchen. Set tls.dir (`brigade certs issue` creates the certificates), or accept the risk with peers_trust_network = true"
         ))
     })
 }
 
-/// Two names for one address: one of the two could never listen.
+/// Rejects an address that is used twice, because each address can have only one listener.
 fn shared_address(config: &Config) -> Option<Error> {
     let of = |n: &NodeConfig| {
         [(format!("peer of node {}", n.id), n.peer.clone()), (format!("api of node {}", n.id), n.api.clone())]
@@ -73,7 +77,7 @@ fn shared_address(config: &Config) -> Option<Error> {
 
 fn brokers(config: &Config, faults: &mut Vec<Error>) {
     if config.brokers.is_empty() {
-        faults.push(Error::Value("brokers is empty: name at least one, as mqtt://host:port".to_owned()));
+        faults.push(Error::Value("brokers is empty: add at least one, such as mqtt://host:port".to_owned()));
     }
     let is_url = |url: &str| {
         let address = url.strip_prefix("mqtt://").or(url.strip_prefix("mqtts://")).map(|a| a.trim_end_matches('/'));
@@ -81,14 +85,16 @@ fn brokers(config: &Config, faults: &mut Vec<Error>) {
     };
     for (n, url) in config.brokers.iter().enumerate() {
         if !is_url(url) {
-            let what = format!("brokers, number {}", n + 1);
+            let what = format!("entry {} in brokers", n + 1);
             faults.push(Error::Address { what, address: url.clone(), form: "mqtt://host:port or mqtts://host:port" });
         }
         if url.starts_with("mqtts://") && config.tls.is_none() {
-            faults.push(Error::Value(format!("brokers: {url} needs [tls], which names whom this node trusts")));
+            faults.push(Error::Value(format!(
+                "brokers: {url} needs TLS: set tls.dir, the directory with the trusted CA certificate"
+            )));
         }
         if config.brokers[..n].contains(url) {
-            faults.push(Error::Value(format!("brokers: {url} is named twice: leave one out")));
+            faults.push(Error::Value(format!("brokers: {url} is listed twice: remove one of the entries")));
         }
     }
     let user = config.broker_user.as_ref().and_then(super::BrokerUser::fault);
@@ -100,7 +106,7 @@ fn timing(config: &Config, faults: &mut Vec<Error>) {
     let raft = &config.raft;
     let twice = raft.heartbeat_ms.saturating_mul(2);
     if raft.heartbeat_ms == 0 || twice > raft.election_min_ms || raft.election_min_ms >= raft.election_max_ms {
-        let rule = "raft: needs 0 < 2 × heartbeat_ms ≤ election_min_ms < election_max_ms; leave all three out for 50, 150, 300";
+        let rule = "raft: 0 < 2 × heartbeat_ms ≤ election_min_ms < election_max_ms must hold. Remove all three to use the defaults (50, 150 and 300)";
         faults.push(Error::Value(rule.to_owned()));
     }
     if raft.snapshot_every == 0 {
@@ -111,7 +117,10 @@ fn timing(config: &Config, faults: &mut Vec<Error>) {
 fn values(config: &Config, faults: &mut Vec<Error>) {
     let (ceiling, incarnation, newest) = (config.bake_ms_max, config.incarnation, Rules::NEWEST);
     let rules = [
-        (!config.data_dir.as_os_str().is_empty(), "data_dir is empty: name a directory of this node alone".to_owned()),
+        (
+            !config.data_dir.as_os_str().is_empty(),
+            "data_dir is empty: specify a directory that only this node uses".to_owned(),
+        ),
         (config.menu.speed > 0, "menu.speed is 0: use 1 for real time".to_owned()),
         ((1_000..=SPAN_MS_MAX).contains(&ceiling), format!("bake_ms_max is {ceiling}: use 1000 to {SPAN_MS_MAX}")),
         (
@@ -120,13 +129,15 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
         ),
         (
             config.rules_max.is_none_or(|rules| (1..=newest.0).contains(&rules)),
-            format!("rules_max: use 1 to {newest}, or leave it out for all that this program knows"),
+            format!(
+                "rules_max: use 1 to {newest}, or remove it to allow all rules versions that this release supports"
+            ),
         ),
     ];
     faults.extend(rules.into_iter().filter(|(holds, _)| !holds).map(|(_, what)| Error::Value(what)));
     faults.extend(EnvFilter::try_new(&config.log.filter).err().map(|error| {
         let filter = &config.log.filter;
-        Error::Value(format!("log.filter is {filter:?}: {error}. Use for example \"info,openraft=warn\""))
+        Error::Value(format!("log.filter is {filter:?}: {error}. A valid example is \"info,openraft=warn\""))
     }));
     menu(config, faults);
     let tls = config.tls.as_ref().and_then(|tls| brigade_net::tls::Node::load(&tls.dir).err());
@@ -144,18 +155,19 @@ fn menu(config: &Config, faults: &mut Vec<Error>) {
     let (recipes, ceiling) = (&config.menu.recipes, config.bake_ms_max);
     for (n, Recipe { id, bake_ms, .. }) in recipes.iter().enumerate() {
         if *bake_ms > ceiling {
-            let what = format!("menu.recipes: {id} bakes for {bake_ms} ms, and bake_ms_max is {ceiling}");
+            let what =
+                format!("menu.recipes: {id} bakes for {bake_ms} ms, but bake_ms_max is {ceiling}: correct one of them");
             faults.push(Error::Value(what));
         }
         if recipes[..n].iter().any(|other| other.id == *id) {
-            faults.push(Error::Value(format!("menu.recipes: {id} is there twice")));
+            faults.push(Error::Value(format!("menu.recipes: {id} is listed twice: remove one of the entries")));
         }
     }
     let refused = |refusal: Refusal| Error::Value(refusal.to_string());
     faults.extend(recipes.iter().filter_map(|recipe| Recipe::check(recipe).err()).map(refused));
 }
 
-/// Where a node listens: at an address of its own, or at the one that others reach it by.
+/// Returns the address on which a node listens: `chosen` if it is set, otherwise the advertised address.
 pub(super) fn listen(
     node: NodeId,
     advertised: &str,
@@ -165,7 +177,7 @@ pub(super) fn listen(
     let wrong = || Error::Address {
         what: format!("{what} of node {node}"),
         address: advertised.to_owned(),
-        form: "IP:port, as this node listens there (or host:port, with listen_peer and listen_api beside it)",
+        form: "IP:port, because this node listens there. For host:port, also set listen_peer and listen_api",
     };
     match chosen {
         Some(address) if is_host_and_port(advertised) => Ok(address),
@@ -183,7 +195,7 @@ fn is_host(host: &str) -> bool {
     !host.is_empty() && host.chars().all(|c| c.is_alphanumeric() || "-._:[]%".contains(c))
 }
 
-/// Returns settings that an attacker in the network could exploit. They are also logged at each start.
+/// Returns notes on settings that an attacker on the network could exploit. They are also logged at each start.
 pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
     let beyond_loopback = |address: Option<SocketAddr>| address.is_some_and(|a| !a.ip().is_loopback());
     let (peer, api) = config.listen_addresses().ok().unzip();
@@ -192,17 +204,17 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
     let plain_broker = config.brokers.iter().find(|url| url.starts_with("mqtt://") && !is_local(url));
     let notes = [
         (is_plain && beyond_loopback(peer)).then(|| {
-            "UNSAFE: no TLS between replicas (peers_trust_network): anyone who reaches the peer port can take over the kitchen".to_owned()
+            "UNSAFE: no TLS between replicas (peers_trust_network): anyone who can reach the peer port can take over the kitchen".to_owned()
         }),
-        (is_plain && beyond_loopback(api)).then(|| "UNSAFE: no TLS at the API: tokens can be read in transit".to_owned()),
+        (is_plain && beyond_loopback(api)).then(|| "UNSAFE: no TLS for the API: tokens can be read in transit".to_owned()),
         plain_broker.filter(|_| config.broker_user.is_some()).map(|url| {
-            format!("UNSAFE: no TLS at {url}: the controllers' password, which moves robots, can be read in transit")
+            format!("UNSAFE: no TLS to broker {url}: the controllers' password, which gives control of the robots, can be read in transit")
         }),
     ];
     notes.into_iter().flatten().collect()
 }
 
-/// What is no fault, and worth a second look before a site goes live.
+/// Returns notes on valid settings that should be reviewed before a site goes live.
 pub(super) fn notes(config: &Config) -> Vec<String> {
     let mut notes = Vec::new();
     let mut note = |applies: bool, text: String| {
@@ -211,31 +223,43 @@ pub(super) fn notes(config: &Config) -> Vec<String> {
         }
     };
     let nodes = config.nodes.len();
-    note(nodes == 1, "1 node: the kitchen stops with it; three survive the loss of one".to_owned());
-    let two = "2 nodes: each needs the other to decide anything, so the kitchen stops with the first that is lost, and goes on when it is back. What \
-               was accepted is on both disks. A third that is a witness survives the loss of one";
+    note(nodes == 1, "1 node: if it fails, the kitchen stops. Three nodes survive the loss of one".to_owned());
+    let two = "2 nodes: if either fails, the kitchen stops until it is back. Everything that was accepted is on both disks. Add a third node, \
+               which may be a witness, to survive the loss of one";
     note(nodes == 2, two.to_owned());
     let able = config.nodes.iter().filter(|n| !n.witness).count();
-    note(able == 1 && nodes > 1, "1 node that is no witness: nobody takes over from it".to_owned());
-    note(nodes > 3 && nodes.is_multiple_of(2), format!("{nodes} nodes survive no more losses than {}", nodes - 1));
+    note(able == 1 && nodes > 1, "only 1 node is not a witness: if it fails, no other node can take charge".to_owned());
+    note(
+        nodes > 3 && nodes.is_multiple_of(2),
+        format!("{nodes} nodes survive only as many losses as {} nodes", nodes - 1),
+    );
     for text in unsafe_notes(config) {
         note(true, text);
     }
     let broker = config.embedded_broker.filter(|a| !a.ip().is_loopback() && config.tls.is_none());
-    note(broker.is_some(), "embedded_broker is told keys in plain: with [tls] it speaks TLS".to_owned());
+    note(
+        broker.is_some(),
+        "embedded_broker has no TLS: devices send it their keys unencrypted. Set tls.dir to encrypt them".to_owned(),
+    );
     let local = config.brokers.iter().find(|url| url.contains("//127.") || url.contains("//localhost"));
     let remote = config.nodes.iter().any(|n| !n.peer.starts_with("127."));
     if let Some(url) = local.filter(|_| remote) {
-        note(true, format!("broker {url} is told to devices too: name it as they reach it"));
+        note(true, format!("devices also receive the broker address {url}: use an address that they can reach"));
     }
-    note(!config.data_dir.is_absolute(), "data_dir is relative: it depends on where the program is started".to_owned());
+    note(
+        !config.data_dir.is_absolute(),
+        "data_dir is a relative path: its location depends on where the program is started. Use an absolute path"
+            .to_owned(),
+    );
     if let Some(rules) = config.rules_max {
         note(
             true,
-            format!("rules_max holds all replicas at rules {rules}: take it out when the upgrade has proved itself"),
+            format!(
+                "rules_max limits the kitchen to rules version {rules}: remove it once you are satisfied with the upgrade"
+            ),
         );
     }
     let speed = config.menu.speed;
-    note(speed != 1, format!("menu.speed is {speed}: for demos and tests, never with real food"));
+    note(speed != 1, format!("menu.speed is {speed}: use this only for demos and tests, never with real food"));
     notes
 }

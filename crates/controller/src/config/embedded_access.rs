@@ -1,4 +1,4 @@
-//! Who is let in at the embedded broker.
+//! Access control for the embedded broker.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -7,32 +7,32 @@ use serde::{Deserialize, Serialize};
 
 use brigade_broker::Access;
 
-/// The files that say who is let in at the embedded broker, and what he may do there: those that mosquitto reads.
+/// Files with the users of the embedded broker and their permissions, in mosquitto's format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EmbeddedAccess {
-    /// `brigade.passwd` of `brigade ctl devices enrol`.
+    /// Users and password hashes: `brigade.passwd`, as created by `brigade ctl devices enrol`.
     pub password_file: PathBuf,
-    /// `brigade.acl` of the same.
+    /// Permissions: `brigade.acl` from the same command.
     pub acl_file: PathBuf,
 }
 
 impl EmbeddedAccess {
-    /// The broker's option.
+    /// Returns the broker's `access` option.
     pub fn access(&self) -> Access {
         Access { password_file: self.password_file.clone(), acl_file: self.acl_file.clone() }
     }
 }
 
-/// What contradicts itself.
+/// Returns the error in the embedded broker's access settings, if there is one.
 pub(super) fn fault(broker: Option<SocketAddr>, access: Option<&EmbeddedAccess>) -> Option<String> {
     match (broker, access) {
         (Some(address), None) if !address.ip().is_loopback() => Some(format!(
-            "embedded_broker is open and listens at {address}: whoever reaches that could speak for the kitchen. Close it with \
+            "embedded_broker has no access control and listens on {address}: anyone who can reach that address can command the robots. Add \
              [embedded_broker_access], or listen on loopback"
         )),
         (None, Some(_)) => Some(
-            "embedded_broker_access closes a broker that this node does not run: name its embedded_broker".to_owned(),
+            "embedded_broker_access is set, but this node runs no embedded broker: set embedded_broker too".to_owned(),
         ),
         (_, Some(access)) => access.access().check().err().map(|why| format!("embedded_broker_access: {why}")),
         (_, None) => None,
@@ -48,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn an_open_broker_is_for_loopback_alone() {
+    fn broker_without_access_control_on_non_loopback_address_is_rejected() {
         for address in ["127.0.0.1:1883", "[::1]:1883"] {
             assert_eq!(fault(at(address), None), None, "{address}");
         }
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_broker_needs_both_files_and_an_address() {
+    fn embedded_broker_access_requires_both_files_and_address() {
         let dir = tempfile::tempdir().unwrap();
         let (password_file, acl_file) = (dir.path().join("passwd"), dir.path().join("acl"));
         let access = EmbeddedAccess { password_file: password_file.clone(), acl_file: acl_file.clone() };
@@ -67,7 +67,7 @@ mod tests {
         let why = || fault(at("0.0.0.0:8883"), Some(&access)).unwrap_or_default();
         assert!(why().contains("passwd can't be read"), "{}", why());
         std::fs::write(&password_file, "robot1:secret\n").unwrap();
-        assert!(why().contains("line 1: name:$7$"), "{}", why());
+        assert!(why().contains("line 1: expected name:$7$"), "{}", why());
         std::fs::write(&password_file, "# nobody yet\n").unwrap();
         assert!(why().contains("acl can't be read"), "{}", why());
         std::fs::write(&acl_file, "pattern read a/%u\n").unwrap();

@@ -1,6 +1,6 @@
-//! Why a configuration can't be used: each is one sentence that names file and key, and says what to do.
+//! Configuration errors. Each message is one line that names the file or the key, and says how to correct it.
 //!
-//! Nothing here reads a file; `form` turns what the reader says into a sentence.
+//! `syntax` and `form` convert parser errors. This module reads no files.
 
 use std::path::{Path, PathBuf};
 
@@ -8,77 +8,66 @@ use figment::error::Kind;
 
 use brigade_kitchen::NodeId;
 
-/// Why a configuration can't be used.
+/// A configuration error.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The file is not there, or not to be read.
+    /// The file does not exist or can't be read.
     #[error(
-        "the configuration {path} can't be read: {source}. Name one with --config; cluster/node1.toml is an example"
+        "the configuration file {path} can't be read: {source}. Use --config to specify another file; see cluster/node1.toml for an example"
     )]
-    File {
-        /// Which file.
-        path: PathBuf,
-        /// What the system says.
-        source: std::io::Error,
-    },
-    /// The file is no TOML.
-    #[error("{path}, line {line}, column {column}: {why}. Write it as TOML; cluster/node1.toml is an example")]
+    File { path: PathBuf, source: std::io::Error },
+    /// The file is not valid TOML.
+    #[error(
+        "{path}, line {line}, column {column}: {why}. The file must be valid TOML; see cluster/node1.toml for an example"
+    )]
     Syntax {
-        /// Which file.
         path: PathBuf,
-        /// Where, counted from 1.
+        /// Line, counted from 1.
         line: usize,
-        /// Where, counted from 1.
+        /// Column, counted from 1.
         column: usize,
-        /// What the reader says.
+        /// The parser's message.
         why: String,
     },
-    /// A key is unknown, missing, or has another type.
+    /// A key is unknown or missing, or its value has the wrong type.
     #[error("{place}: {why}")]
     Form {
-        /// Which file or environment variable.
+        /// File or environment variable.
         place: String,
-        /// Which key, and what to do.
+        /// The key, and how to correct it.
         why: String,
     },
-    /// Two nodes share a number.
-    #[error("nodes: two nodes have the id {id}. Give each its own, and never an old one to a new disk")]
-    SameId {
-        /// Their number.
-        id: NodeId,
-    },
+    /// Two nodes share an ID.
+    #[error("nodes: two nodes have the ID {id}. Give each its own ID, and never reuse an old ID with a new disk")]
+    SameId { id: NodeId },
     /// Two listeners share an address.
-    #[error("{address} is named twice, as {first} and as {second}: give each its own port")]
+    #[error("{address} is used twice, as {first} and as {second}: give each its own port")]
     SameAddress {
-        /// The address.
         address: String,
-        /// Who has it …
+        /// First listener with this address.
         first: String,
-        /// … and who has it too.
+        /// Second listener with this address.
         second: String,
     },
-    /// This node is not in the list.
+    /// This node is not in the list of nodes.
     #[error("node = {node} is not among the nodes: add a [[nodes]] entry with id = {node}, or correct `node`")]
-    UnknownNode {
-        /// The number.
-        node: NodeId,
-    },
-    /// An address can't be understood.
+    UnknownNode { node: NodeId },
+    /// An address is not valid.
     #[error("{what} is {address:?}: use {form}")]
     Address {
-        /// Which key.
+        /// Configuration key with the address.
         what: String,
-        /// What it holds.
+        /// Value of the key.
         address: String,
-        /// What it should look like.
+        /// Expected format.
         form: &'static str,
     },
-    /// A value makes no sense.
+    /// A value is invalid, or contradicts another value.
     #[error("{0}")]
     Value(String),
 }
 
-/// Text that is no TOML.
+/// Converts a syntax error in a TOML file.
 pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
     let before = &text[..error.span().map_or(0, |span| span.start.min(text.len()))];
     let line = before.matches('\n').count() + 1;
@@ -87,7 +76,7 @@ pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
     Error::Syntax { path: path.to_owned(), line, column, why }
 }
 
-/// A key that is unknown, missing, or has another type.
+/// Converts an error about a key that is unknown or missing, or whose value has the wrong type.
 pub fn form(path: &Path, error: &figment::Error) -> Error {
     let keys = &error.path;
     let within = |last: &str| match keys.last() {
@@ -97,21 +86,18 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
     };
     let why = match &error.kind {
         Kind::UnknownField(name, known) => {
-            format!(
-                "the key {:?} is unknown: correct it or leave it out. Known here: {}",
-                within(name),
-                known.join(", ")
-            )
+            format!("the key {:?} is unknown: correct or remove it. Known keys: {}", within(name), known.join(", "))
         }
         Kind::MissingField(name) => {
-            format!("the key {:?} is missing: add it; docs/CONFIGURATION.md tells what it means", within(name))
+            format!("the key {:?} is missing: add it; docs/reference/configuration.md explains it", within(name))
         }
         Kind::UnknownVariant(name, known) => {
             format!("{:?} is {name:?}: use one of {}", keys.join("."), known.join(", "))
         }
-        // What stands there may be a secret, and an all-digit one in the environment is read as a number.
+        // The value may be a secret, so the error must not show it. An environment variable that consists of digits is
+        // parsed as a number.
         Kind::InvalidType(..) if keys.last().is_some_and(|key| key == "password") => {
-            format!("{:?} is no text: put it into double quotes", keys.join("."))
+            format!("{:?} is not a string: put it in double quotes", keys.join("."))
         }
         Kind::InvalidType(found, expected) | Kind::InvalidValue(found, expected) => {
             format!("{:?} is {found}: use {expected}", keys.join("."))
@@ -128,7 +114,7 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
     Error::Form { place, why }
 }
 
-/// The environment variable of a key.
+/// Returns the name of a key's environment variable, for error messages.
 fn variable(key: &str) -> String {
     format!("environment variable BRIGADE_{}", key.replace('.', "__").to_uppercase())
 }

@@ -1,7 +1,7 @@
-//! Reads and writes as handlers use them, and the headers of their answers.
+//! Functions with which the request handlers read and write, and the headers of their responses.
 //!
-//! A read waits for the barrier unless the caller takes what is here; a write returns once it is applied here. `brigade-index` is
-//! the log index that the answer's content stands for: events behind it continue from it without gap.
+//! A read waits for the read barrier unless the caller accepts stale data. A write returns after this replica has applied it. The header
+//! `brigade-index` contains the log index of the state in the response. A client that then reads the events after that index misses none.
 
 use std::time::Duration;
 
@@ -10,53 +10,52 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use brigade_kitchen::{Asked, Command, Kitchen, Millis, Reply};
+use brigade_kitchen::{AuditContext, Command, Kitchen, Millis, Reply};
 use brigade_replica::ReadError;
 
 use super::Api;
 use super::extract::Consistency;
 use super::problems::{Kind, Problem};
 
-/// The log index that an answer stands for.
+/// Header with the log index of the state in the response.
 pub const INDEX_HEADER: HeaderName = HeaderName::from_static("brigade-index");
-/// On stale reads: how many milliseconds the answer may be behind, or `unknown`.
+/// Response header for stale reads. It contains the maximum age of the response in milliseconds, or `unknown`.
 pub const STALENESS_HEADER: HeaderName = HeaderName::from_static("brigade-staleness-ms");
 
-/// How long a request waits for somebody to lead, in an election.
+/// Maximum time that a request waits for a leader during an election.
 pub const LEADER_WAIT: Duration = Duration::from_millis(1_000);
-/// The longest pause between two looks at who leads.
-pub const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// Maximum pause between two checks for a leader.
+pub const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
-/// An answer with the index that it stands for.
+/// A response, with the log index of the state that it reflects.
 pub struct Answer<T> {
-    /// The content.
     pub body: T,
-    /// The last entry that is in it.
+    /// Log index of the last entry that the response reflects.
     pub index: u64,
-    /// None for a linearizable read or a write.
+    /// Maximum age of the response. None for linearizable reads and for writes.
     pub staleness: Option<Staleness>,
-    /// 200, or what else fits.
+    /// HTTP status of the response.
     pub status: StatusCode,
 }
 
-/// How old a stale answer may be.
+/// Maximum age of a stale response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Staleness {
-    /// At most so many milliseconds: this replica leads, and a majority confirmed it so long ago.
+    /// Maximum age in milliseconds: the time since a majority last confirmed this replica as leader.
     AtMost(u64),
-    /// A follower does not know what it has not heard.
+    /// Unknown, because this replica is a follower and can't know which entries it has not received yet.
     Unknown,
 }
 
 impl<T> Answer<T> {
-    /// The same with another body.
+    /// Converts the body and keeps everything else.
     pub fn map<U>(self, map: impl FnOnce(T) -> U) -> Answer<U> {
         Answer { body: map(self.body), index: self.index, staleness: self.staleness, status: self.status }
     }
 }
 
 impl<T> Answer<Option<T>> {
-    /// The content or, where there is none, this problem.
+    /// Returns the response, or the given problem if the body is None.
     pub fn or(self, otherwise: impl FnOnce() -> Problem) -> Result<Answer<T>, Problem> {
         let Self { body, index, staleness, status } = self;
         Ok(Answer { body: body.ok_or_else(otherwise)?, index, staleness, status })
@@ -64,8 +63,8 @@ impl<T> Answer<Option<T>> {
 }
 
 impl<T> Answer<Result<T, Problem>> {
-    /// The content, or the problem in its place.
-    pub fn settled(self) -> Result<Answer<T>, Problem> {
+    /// Returns the response, or the problem in the body.
+    pub fn transpose(self) -> Result<Answer<T>, Problem> {
         let Self { body, index, staleness, status } = self;
         Ok(Answer { body: body?, index, staleness, status })
     }
@@ -86,24 +85,24 @@ impl<T: Serialize> IntoResponse for Answer<T> {
 }
 
 impl Api {
-    /// Reads from the kitchen as fresh as asked; `read` gets the kitchen and its time now.
+    /// Reads from the kitchen with the given consistency. `read` receives the kitchen and the current kitchen time.
     pub(super) async fn read<T>(
         &self,
         consistency: Consistency,
         read: impl FnOnce(&Kitchen, Millis) -> T,
     ) -> Result<Answer<T>, Problem> {
-        let staleness = self.be_as_fresh_as(consistency).await?;
-        Ok(Answer { staleness, ..self.look(read) })
+        let staleness = self.ensure_consistency(consistency).await?;
+        Ok(Answer { staleness, ..self.read_now(read) })
     }
 
-    /// Reads what is here, after a write.
-    pub(super) fn look<T>(&self, read: impl FnOnce(&Kitchen, Millis) -> T) -> Answer<T> {
+    /// Reads the current state of this replica, for example after a write.
+    pub(super) fn read_now<T>(&self, read: impl FnOnce(&Kitchen, Millis) -> T) -> Answer<T> {
         let now = self.node().now();
         let (body, index) = self.node().with_kitchen(|kitchen| (read(kitchen, now), kitchen.meta().index));
         Answer { body, index, staleness: None, status: StatusCode::OK }
     }
 
-    async fn be_as_fresh_as(&self, consistency: Consistency) -> Result<Option<Staleness>, Problem> {
+    async fn ensure_consistency(&self, consistency: Consistency) -> Result<Option<Staleness>, Problem> {
         match consistency {
             Consistency::Linearizable => self.read_barrier().await.map(|()| None),
             Consistency::Stale => {
@@ -113,7 +112,7 @@ impl Api {
         }
     }
 
-    /// Waits through an election, but not longer than `LEADER_WAIT`.
+    /// Waits for the read barrier. During an election, retries for up to `LEADER_WAIT`.
     async fn read_barrier(&self) -> Result<(), Problem> {
         let limit = Instant::now() + LEADER_WAIT;
         let mut status = self.node().watch_status();
@@ -122,29 +121,32 @@ impl Api {
                 Ok(_) => return Ok(()),
                 Err(error @ ReadError::Stopped) => return Err(error.into()),
                 Err(error) if Instant::now() > limit => return Err(error.into()),
-                // What changed is seen by trying again.
-                Err(_) => drop(timeout(LOOK_AGAIN, status.changed()).await),
+                // Try again when the status changes, or after a short pause.
+                Err(_) => drop(timeout(RETRY_PAUSE, status.changed()).await),
             }
         }
     }
 
-    /// Puts what somebody asked for into the log. A refusal is a problem.
-    pub(super) async fn write(&self, asked: Asked, command: Command) -> Result<Reply, Problem> {
+    /// Proposes a caller's command to the log. If the kitchen refuses the command, returns the refusal as a problem.
+    pub(super) async fn write(&self, asked: AuditContext, command: Command) -> Result<Reply, Problem> {
         match self.node().propose_for(asked, command, None).await?.reply {
             Reply::Refused(refusal) => Err(refusal.into()),
             reply => Ok(reply),
         }
     }
 
-    /// Returns once the database holds what the kitchen showed at `index`: an order that just ended leaves the memory a moment
-    /// before its archive row is written.
+    /// Waits until the database contains the state at log index `index`. A closed order is removed from memory shortly before it is written to the
+    /// archive.
     pub(super) async fn wait_until_written(&self, index: u64) -> Result<(), Problem> {
         let mut applied = self.node().applied_watch();
         let limit = Instant::now() + LEADER_WAIT;
         match timeout_at(limit, applied.wait_for(|applied| *applied >= index)).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(_)) => Err(ReadError::Stopped.into()),
-            Err(_) => Err(Problem::new(Kind::TimeLimit, "this replica writes slowly: try again, or ask another one")),
+            Err(_) => Err(Problem::new(
+                Kind::TimeLimit,
+                "this replica's database is too slow: try again, or use another replica",
+            )),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! `GET /v1/audit`: who asked for what, when and why, and what came of it. Read from the archive, backwards: the latest is asked for most.
+//! Searches the audit log, which shows who made each request, when and why, and its outcome. Reads the archive backwards, because the newest records
+//! are needed most often.
 
 use std::io;
 
@@ -14,58 +15,59 @@ use brigade_web::page_limit;
 use super::Api;
 use super::answer::Answer;
 use super::extract::{Consistency, Query};
-use super::moment::{Moment, moment};
 use super::problems::{Kind, Problem};
+use super::timestamp::{Moment, parse_timestamp};
 use super::views::audit::{AuditPage, AuditView};
 use super::views::words::AuditOutcomeWord;
 
-/// The largest page.
+/// Maximum number of records per page.
 const PAGE_MAX: usize = 500;
-/// How many records one request looks at, matching or not.
-const LOOKED_AT_MAX: usize = 10_000;
-/// Records are in the order of the log. So far the clocks of two replicas may disagree before one is missed, in milliseconds.
-const CLOCKS_DIFFER_MS: u64 = 600_000;
+/// Maximum number of records that one request reads, whether they match or not.
+const SCANNED_MAX: usize = 10_000;
+/// A search by time finds all matching records if the replicas' clocks differ by at most this time, in milliseconds. Records are sorted by log index,
+/// not by time.
+const CLOCK_DIFFERENCE_MS_MAX: u64 = 600_000;
 
-/// `?actor=ann&object=devices/oven1&from=2026-07-01&limit=50`.
+/// Query parameters, such as `?actor=ann&object=devices/oven1&from=2026-07-01&limit=50`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct AuditQuery {
-    /// Only this actor: the name of a token, or that with what was claimed behind its colon.
+    /// Return only requests by this actor: either the name of the token, or the complete `actor` of a record, such as `tablet: ann`.
     #[serde(default)]
     actor: Option<String>,
-    /// Only this action: place_order, hold_device, …
+    /// Return only requests for this operation, such as `place_order` or `hold_device`.
     #[serde(default)]
     action: Option<String>,
-    /// Only about this: orders/table-7, devices/oven1, kitchen, …
+    /// Return only requests about this object, such as `orders/table-7`, `devices/oven1` or `kitchen`.
     #[serde(default)]
     object: Option<String>,
-    /// Only with this outcome.
+    /// Return only requests with this outcome.
     #[serde(default)]
     #[param(value_type = Option<AuditOutcomeWord>, inline)]
     outcome: Option<AuditOutcome>,
-    /// Only at this moment or later: a day or a time in UTC.
+    /// Return only requests made at or after this date or time (UTC).
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Only before this moment.
+    /// Return only requests made before this date or time (UTC).
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
-    /// How many; 50 if it is missing.
+    /// Maximum number of records to return. Default: 50.
     #[serde(default)]
     #[param(minimum = 1, maximum = 500)]
     limit: Option<usize>,
-    /// Only what is before this record: a page's `next`.
+    /// Value of `next` from the previous page. Default: return the first page.
     #[serde(default)]
     cursor: Option<u64>,
-    /// How fresh the answer must be.
+    /// Whether the response must be up to date. Default: `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: Consistency,
 }
 
-/// What is looked for, as it is compared.
+/// The search criteria, with parsed times.
 struct Wanted {
     query: AuditQuery,
     from: u64,
@@ -73,7 +75,7 @@ struct Wanted {
 }
 
 impl Wanted {
-    fn has(&self, record: &AuditRecord) -> bool {
+    fn matches(&self, record: &AuditRecord) -> bool {
         let is = |wanted: &Option<String>, text: &str| wanted.as_ref().is_none_or(|wanted| wanted == text);
         let of_token = record.asked.actor.split_once(':').map_or(&*record.asked.actor, |(name, _)| name);
         (is(&self.query.actor, &record.asked.actor) || is(&self.query.actor, of_token))
@@ -83,15 +85,15 @@ impl Wanted {
             && (self.from..self.to).contains(&record.wall)
     }
 
-    /// True for a record before which none can be wanted.
+    /// Returns true if no earlier record can match.
     fn ends_at(&self, record: &AuditRecord) -> bool {
-        record.wall.saturating_add(CLOCKS_DIFFER_MS) < self.from
+        record.wall.saturating_add(CLOCK_DIFFERENCE_MS_MAX) < self.from
     }
 }
 
-/// `GET /v1/audit`: every request that changed something, or was to: who, when, why, and what came of it. The latest first.
+/// `GET /v1/audit`: lists the requests that changed something or tried to, newest first.
 ///
-/// A page may be short and have a next one: go on while `next` is there. The latest million records are kept.
+/// The last million records are kept. A page can be short or empty even if more records follow. Continue until `next` is null.
 #[utoipa::path(
     get,
     path = "/v1/audit",
@@ -103,8 +105,8 @@ impl Wanted {
 )]
 pub async fn list(State(api): State<Api>, Query(query): Query<AuditQuery>) -> Result<Answer<AuditPage>, Problem> {
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
-    let from = moment("from", query.from.as_deref())?.unwrap_or(0);
-    let to = moment("to", query.to.as_deref())?.unwrap_or(u64::MAX);
+    let from = parse_timestamp("from", query.from.as_deref())?.unwrap_or(0);
+    let to = parse_timestamp("to", query.to.as_deref())?.unwrap_or(u64::MAX);
     let seen = api.read(query.consistency, |kitchen, _| kitchen.meta().audited).await?;
     api.wait_until_written(seen.index).await?;
     let before = query.cursor.unwrap_or(u64::MAX).min(seen.body + 1);
@@ -114,18 +116,18 @@ pub async fn list(State(api): State<Api>, Query(query): Query<AuditQuery>) -> Re
     Ok(seen.map(|_| page))
 }
 
-/// Looks back from `before` on.
+/// Collects matching records with numbers below `before`, newest first.
 fn page(node: &RaftNode, wanted: &Wanted, before: u64, limit: usize) -> io::Result<AuditPage> {
     let (mut items, mut before) = (Vec::new(), before);
-    for _ in 0..LOOKED_AT_MAX / PAGE_MAX {
-        let records = behind(node, before, PAGE_MAX)?;
+    for _ in 0..SCANNED_MAX / PAGE_MAX {
+        let records = records_before(node, before, PAGE_MAX)?;
         let is_last = records.len() < PAGE_MAX;
         for (number, record) in records {
             if wanted.ends_at(&record) {
                 return Ok(AuditPage { items, next: None });
             }
             before = number;
-            if wanted.has(&record) {
+            if wanted.matches(&record) {
                 items.push(AuditView::of(number, record));
             }
             if items.len() == limit {
@@ -139,8 +141,8 @@ fn page(node: &RaftNode, wanted: &Wanted, before: u64, limit: usize) -> io::Resu
     Ok(AuditPage { items, next: Some(before) })
 }
 
-/// At most `limit` records with smaller numbers, the latest first.
-fn behind(node: &RaftNode, before: u64, limit: usize) -> io::Result<Vec<(u64, AuditRecord)>> {
+/// Returns at most `limit` records with numbers below `before`, newest first.
+fn records_before(node: &RaftNode, before: u64, limit: usize) -> io::Result<Vec<(u64, AuditRecord)>> {
     let rows = node.archive_page_back(Some(&archive_key(before)), limit)?;
     let numbered = rows.into_iter().map_while(|(key, value)| Some((number_of(&key)?, value)));
     let read = |(number, value): (u64, Vec<u8>)| {

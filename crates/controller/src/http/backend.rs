@@ -1,5 +1,5 @@
-//! The main backend's side door, for poll mode: it GETs what the kitchen has to tell, and PUTs its answer. Only on the leader; any other
-//! replica passes both on. The documents are those of pull mode, and so is what is done with them.
+//! The exchange with the main backend in poll mode: the backend reads the kitchen's report with GET and sends its answer with PUT. The leader handles
+//! both requests, and other replicas forward them to it. The documents and their processing are the same as in pull mode.
 
 use std::time::Duration;
 
@@ -9,101 +9,103 @@ use serde::Deserialize;
 use tokio::time::{Instant, timeout_at};
 use utoipa::IntoParams;
 
-use crate::leader::backend_sync::answer::Error as NotFollowed;
-use crate::leader::backend_sync::request::{self, What};
-use crate::leader::backend_sync::{Terms, heed, lines};
+use crate::leader::backend_sync::answer::Error as AnswerError;
+use crate::leader::backend_sync::request::{self, RequestContent};
+use crate::leader::backend_sync::{ChangeLimits, follow_answer, lines};
 use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 
 use super::Api;
-use super::asker::Asker;
 use super::extract::{Json, Query};
 use super::problems::{Kind, Problem};
+use super::requester::Requester;
 
-/// The path: it goes to the leader for reads, too.
+/// Path of the exchange. Unlike other reads, its GET requests are forwarded to the leader.
 pub const PATH: &str = "/v1/backend/exchange";
 
-/// The longest wait, in milliseconds, whatever is asked for: shorter than the time that any request has on its way to the leader.
+/// Maximum waiting time, in milliseconds. It must be shorter than the timeout for forwarded requests.
 const WAIT_MS_MAX: u64 = 6_000;
 
-impl From<NotFollowed> for Problem {
-    fn from(error: NotFollowed) -> Self {
+impl From<AnswerError> for Problem {
+    fn from(error: AnswerError) -> Self {
         match error {
-            NotFollowed::FromTheFuture { .. } | NotFollowed::Ahead { .. } => Self::new(Kind::Invalid, error),
-            NotFollowed::Log(error) => error.into(),
+            AnswerError::FromTheFuture { .. } | AnswerError::Ahead { .. } => Self::new(Kind::Invalid, error),
+            AnswerError::Log(error) => error.into(),
         }
     }
 }
 
-/// Returns the terms of the exchange, or `not-polled`.
-fn terms(api: &Api) -> Result<Terms, Problem> {
-    let refusal = || Problem::new(Kind::NotPolled, "the nodes' files have no `mode = \"poll\"` in [backend]");
+/// Returns the limits on the changes that the backend may make, or the problem `not-polled` if the kitchen is not in poll mode.
+fn change_limits(api: &Api) -> Result<ChangeLimits, Problem> {
+    let refusal = || {
+        Problem::new(Kind::NotPolled, "set `mode = \"poll\"` under [backend] in the configuration files of all nodes")
+    };
     api.sources().polled.ok_or_else(refusal)
 }
 
-/// `?wait_ms=5000`.
+/// Query parameters, such as `?wait_ms=5000`.
 #[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct Wait {
-    /// How long to wait for an outcome if there is none; more than 6000 is taken as that.
+    /// Maximum time to wait for a new outcome if there is none, in milliseconds. Values above 6000 are treated as 6000.
     #[serde(default)]
     wait_ms: u64,
 }
 
-/// `GET /v1/backend/exchange`: all that the kitchen has to tell the main backend, for poll mode.
+/// `GET /v1/backend/exchange`: returns the kitchen's report for the main backend, in poll mode.
 #[utoipa::path(
     get,
     path = "/v1/backend/exchange",
     operation_id = "tell_backend",
     tag = "backend",
     params(Wait),
-    responses((status = 200, body = ExchangeRequest, description = "docs/backend-protocol.md is the contract.")),
+    responses((status = 200, body = ExchangeRequest, description = "The kitchen's report. docs/orders/exchange.md describes it.")),
     extensions(("x-problems" = json!([
         Kind::NotPolled, Kind::TooLarge, Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping,
     ]))),
 )]
 pub async fn ask(State(api): State<Api>, Query(wait): Query<Wait>) -> Result<axum::Json<ExchangeRequest>, Problem> {
-    terms(&api)?;
+    change_limits(&api)?;
     let until = Instant::now() + Duration::from_millis(wait.wait_ms.min(WAIT_MS_MAX));
     let mut applied = api.node().applied_watch();
     while api.node().with_kitchen(|k| k.feed().next().is_none()) {
-        // What was applied is seen by looking again; an error means that the replica ends.
+        // Check again after each change. An error means that the replica is stopping.
         match timeout_at(until, applied.changed()).await {
             Ok(Ok(())) => {}
             Ok(Err(_)) | Err(_) => break,
         }
     }
-    // A leader that was replaced while it waited must not stand for the kitchen.
+    // If another leader has been elected in the meantime, this replica must not respond on behalf of the kitchen.
     api.node().read_barrier().await?;
     let now = api.node().now();
     let logs = lines(api.node()).await;
     let asked = api.node().with_kitchen(|kitchen| {
         let report = Some(request::report(kitchen));
-        ExchangeRequest { report, logs, ..request::of(kitchen, now, What::Outcomes) }
+        ExchangeRequest { report, logs, ..request::of(kitchen, now, RequestContent::Outcomes) }
     });
     Ok(axum::Json(asked))
 }
 
-/// `PUT /v1/backend/exchange`: the main backend's answer, for poll mode.
+/// `PUT /v1/backend/exchange`: receives the main backend's answer, in poll mode.
 #[utoipa::path(
     put,
     path = "/v1/backend/exchange",
     operation_id = "heed_backend",
     tag = "backend",
     request_body = ExchangeAnswer,
-    responses((status = 204, description = "The kitchen follows it.")),
+    responses((status = 204, description = "The kitchen has processed the answer.")),
     extensions(("x-problems" = json!([Kind::NotPolled]))),
 )]
 pub async fn answer(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Json(answer): Json<ExchangeAnswer>,
 ) -> Result<StatusCode, Problem> {
     if answer.v != EXCHANGE_VERSION {
-        let detail = format!("v is {}: this release reads {EXCHANGE_VERSION}", answer.v);
+        let detail = format!("v is {}: this release supports version {EXCHANGE_VERSION}", answer.v);
         return Err(Problem::new(Kind::Invalid, detail));
     }
     let epoch = api.node().with_kitchen(brigade_kitchen::Kitchen::epoch);
-    heed(api.node(), epoch, terms(&api)?, &asker.asked()?, answer).await?;
+    follow_answer(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
     Ok(StatusCode::NO_CONTENT)
 }

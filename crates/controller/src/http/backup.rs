@@ -1,4 +1,4 @@
-//! A copy of the whole kitchen, as a file: written while it is sent, so that a large one lies neither in memory nor on the disk.
+//! Sends a backup of the whole kitchen as a file. The file is generated while it is being sent, so it takes up neither memory nor disk space.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -15,13 +15,16 @@ use brigade_replica::RaftNode;
 use super::Api;
 use super::problems::{Kind, Problem};
 
-/// Pieces that wait for a slow reader.
+/// Maximum number of chunks waiting for a slow client.
 const WAITING_MAX: usize = 4;
 
-/// How many copies one replica writes at once: each holds a view of the database.
-pub const AT_ONCE: usize = 1;
+/// Maximum number of simultaneous backups per replica. Each keeps a snapshot of the database open.
+pub const BACKUPS_MAX: usize = 1;
 
-/// `GET /v1/cluster/backup`: all that the kitchen is, as this replica has applied it; `brigade ctl verify` reads it. Needs no majority.
+/// `GET /v1/cluster/backup`: returns a backup of the whole kitchen, as a file.
+///
+/// The backup contains the state that this replica has applied. Check the file with `brigade ctl verify`. This request also works without a majority
+/// of the replicas. Each replica can create only one backup at a time.
 #[utoipa::path(
     get,
     path = "/v1/cluster/backup",
@@ -30,7 +33,7 @@ pub const AT_ONCE: usize = 1;
     responses(
         (
             status = 200,
-            description = "The copy: a file that says itself whether it is whole.",
+            description = "The backup file. `brigade ctl verify` checks that it is complete.",
             content_type = "application/octet-stream",
             body = Vec<u8>,
         ),
@@ -38,7 +41,7 @@ pub const AT_ONCE: usize = 1;
 )]
 pub async fn back_up(State(api): State<Api>) -> Result<Response, Problem> {
     let permit = Arc::clone(&api.0.backups).try_acquire_owned().map_err(|_| {
-        Problem::new(Kind::TooManyRequests, "a copy is being taken at this replica: ask another one, or wait")
+        Problem::new(Kind::TooManyRequests, "this replica is already creating a backup: wait, or use another replica")
             .retry_after(30)
     })?;
     let (to, pieces) = mpsc::channel(WAITING_MAX);
@@ -58,21 +61,21 @@ pub async fn back_up(State(api): State<Api>) -> Result<Response, Problem> {
 
 type Piece = io::Result<Bytes>;
 
-/// What goes wrong ends the connection in the middle: half a copy lacks its end, and is not taken for one.
+/// Writes the backup. If an error occurs, the connection is closed early. The incomplete file has no end marker, so it is not accepted as a backup.
 fn write(node: &RaftNode, to: &mpsc::Sender<Piece>) {
     if let Err(error) = node.back_up(Pieces(to)) {
-        tracing::warn!(%error, "A copy of the kitchen was not finished");
-        // Who asked may be gone.
+        tracing::warn!(%error, "Failed to finish a backup of the kitchen: {error}");
+        // The client may have disconnected.
         let _ = to.blocking_send(Err(error));
     }
 }
 
-/// Hands each piece to who sends it, and waits while he is slow.
+/// Passes each chunk to the response, and waits if the client is slow.
 struct Pieces<'a>(&'a mpsc::Sender<Piece>);
 
 impl Write for Pieces<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let gone = |_| io::Error::new(io::ErrorKind::BrokenPipe, "whoever asked for it reads no further");
+        let gone = |_| io::Error::new(io::ErrorKind::BrokenPipe, "the client disconnected");
         self.0.blocking_send(Ok(Bytes::copy_from_slice(bytes))).map_err(gone)?;
         Ok(bytes.len())
     }

@@ -1,18 +1,19 @@
-//! What is about to change, for the record: `lease_ms: 5000 → 8000; strict: false → true`.
+//! Describes changes for the audit log, such as `lease_ms: 5000 → 8000; strict: false → true`.
 
 use serde::Serialize;
 use serde_json::Value;
 
-/// The longest list, in characters. What a menu of a thousand toppings changes is not for one line.
+/// Maximum length of a description, in characters. A change to a long menu would not fit on one line.
 const LENGTH_MAX: usize = 500;
 
-/// The longest value that is shown.
+/// Maximum length of a value, in characters.
 const VALUE_LENGTH_MAX: usize = 80;
 
-/// The fields whose values differ, but for those named in `but`. Nothing if nothing differs.
-pub fn changes<T: Serialize>(before: &T, after: &T, but: &[&str]) -> String {
+/// Describes the fields whose values differ, except for the fields in `except`. Returns an empty text if nothing
+/// differs.
+pub fn changes<T: Serialize>(before: &T, after: &T, except: &[&str]) -> String {
     let (before, after) = (fields(before), fields(after));
-    let differs = after.iter().filter(|(name, value)| before.get(*name) != Some(*value) && !but.contains(&&***name));
+    let differs = after.iter().filter(|(name, value)| before.get(*name) != Some(*value) && !except.contains(&&***name));
     let old = |name: &str| shown(before.get(name).unwrap_or(&Value::Null));
     let all: Vec<String> = differs.map(|(name, value)| format!("{name}: {} → {}", old(name), shown(value))).collect();
     shortened(&all.join("; "), LENGTH_MAX)
@@ -43,14 +44,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_differs_is_named_with_both_values() {
+    fn changes_show_old_and_new_values() {
         let (before, after) = (json!({ "a": 1, "b": [1], "v": 1 }), json!({ "a": 1, "b": [1, 2], "v": 2 }));
         assert_eq!(changes(&before, &after, &["v"]), "b: [1] → [1,2]");
         assert_eq!(changes(&before, &before, &[]), "");
     }
 
     #[test]
-    fn a_long_change_is_cut() {
+    fn long_changes_are_shortened() {
         let after = json!({ "a": "x".repeat(1_000), "b": 1 });
         let text = changes(&json!({ "a": 1, "b": 2 }), &after, &[]);
         assert!(text.starts_with("a: 1 → \"xxx") && text.ends_with("…; b: 2 → 1"), "{text}");

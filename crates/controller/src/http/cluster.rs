@@ -1,4 +1,4 @@
-//! The replicas: who they are, who joins, who leaves, and handing leadership over.
+//! Shows the controller cluster, adds, removes and replaces replicas, and transfers leadership.
 
 use std::time::Duration;
 
@@ -9,18 +9,20 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 use utoipa::ToSchema;
 
-use crate::leader::Wish;
-use brigade_kitchen::{Act, Asked, Command, Kitchen, NodeId};
+use crate::leader::HandOverRequest;
+use brigade_kitchen::{Act, AuditContext, Command, Kitchen, NodeId};
 use brigade_replica::{MemberError, Peer, Role, Status, TransferError};
 
 use super::Api;
 use super::answer::Answer;
-use super::asker::{Asker, Word};
 use super::extract::{Json, MaybeJson};
 use super::problems::{Kind, Problem};
+use super::requester::{Requester, Word};
 use super::views::cluster::{BrokerView, ClusterView, LogView, MemberView, TenureView, TransferView};
 
-/// `GET /v1/cluster`: the replicas, as the one that answers sees them, also without a majority.
+/// `GET /v1/cluster`: returns the state of the controller cluster, as seen by the replica that serves the request.
+///
+/// This request also works without a majority of the replicas.
 #[utoipa::path(
     get,
     path = "/v1/cluster",
@@ -67,7 +69,7 @@ fn member(api: &Api, status: &Status, node: NodeId) -> MemberView {
         rules: api.node().watch_rules().borrow().get(&node).map(|rules| rules.0),
         peer: status.voters.get(&node).or(status.learners.get(&node)).cloned().unwrap_or_default(),
         stored,
-        sideline: api.node().sideline_of(node).map(|sideline| sideline.word().to_owned()),
+        sideline: api.node().sideline_of(node).map(|sideline| sideline.as_str().to_owned()),
         lag: stored.and_then(|stored| Some(status.last_log?.saturating_sub(stored))),
     }
 }
@@ -97,26 +99,26 @@ fn tenure(api: &Api) -> TenureView {
     }
 }
 
-/// Whom to hand leadership to.
+/// A request to transfer leadership.
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "to": 2, "actor": "ann", "reason": "an update" })))]
 pub struct TransferBody {
-    /// A voter; the one that has stored most, if it is missing.
+    /// Node number of the new leader, which must be a voter. Default: the voter with the most complete log.
     #[serde(default)]
     #[schema(value_type = Option<u64>)]
     to: Option<NodeId>,
-    /// Who says so.
+    /// Your name, for the audit log.
     #[serde(default)]
     #[schema(max_length = 100)]
     actor: Option<String>,
-    /// Why.
+    /// Reason for the transfer, for the audit log.
     #[serde(default)]
     #[schema(max_length = 200)]
     reason: Option<String>,
 }
 
-/// `POST /v1/cluster/transfer`: leadership is handed over.
+/// `POST /v1/cluster/transfer`: transfers leadership to another replica.
 #[utoipa::path(
     post,
     path = "/v1/cluster/transfer",
@@ -128,47 +130,50 @@ pub struct TransferBody {
 )]
 pub async fn transfer(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     MaybeJson(body): MaybeJson<TransferBody>,
 ) -> Result<Answer<TransferView>, Problem> {
     let said = Word { actor: body.actor, reason: body.reason };
-    let asked = asker.says(&said)?;
+    let asked = requester.audit_context(&said)?;
     if body.to == Some(api.node().node_id()) {
-        return Ok(api.look(|_, _| TransferView { leader: api.node().node_id() }));
+        return Ok(api.read_now(|_, _| TransferView { leader: api.node().node_id() }));
     }
     api.note(&asked, Act::Transfer { to: body.to }, None).await?;
-    // Through the tenure: it stops answering heartbeats before anybody else can be elected.
+    // The leader task transfers leadership, because it must stop granting start leases before another node can be elected.
     let (answer, answered) = oneshot::channel();
-    let wished = api.sources().wish.send(Wish { to: body.to, answer }).await;
-    let leader = match (wished, answered.await) {
+    let sent = api.sources().wish.send(HandOverRequest { to: body.to, answer }).await;
+    let leader = match (sent, answered.await) {
         (Ok(()), Ok(Ok(leader))) => leader,
         (Ok(()), Ok(Err(error))) => return Err(api.note_refusal(&asked, Act::Transfer { to: body.to }, error).await),
         _ => return Err(TransferError::Stopped.into()),
     };
-    Ok(api.look(|_, _| TransferView { leader }))
+    Ok(api.read_now(|_, _| TransferView { leader }))
 }
 
-/// So much of a refusal is put on record, in characters.
+/// Maximum length of a refusal in the audit log, in characters.
 const REFUSAL_LENGTH_MAX: usize = 500;
 
-/// How long a request waits for a newcomer; who asked repeats it. Less than a follower waits for the leader's answer.
+/// Maximum time that one request waits for a new replica to catch up. The client then repeats the request. This time must be shorter than a
+/// follower's timeout for forwarded requests.
 const JOIN_WAIT: Duration = Duration::from_secs(5);
 
-/// A replica that joins.
+/// A replica to add to the cluster.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "node": 4, "peer": "10.0.0.14:7300", "api": "10.0.0.14:7400" })))]
 pub struct JoinBody {
-    /// Its number: never one that was used before.
+    /// Node number of the new replica. It must never have been used before.
     #[schema(value_type = u64)]
     node: NodeId,
-    /// `host:port` where other replicas reach it.
+    /// Address at which other replicas reach the new replica: `host:port`.
     peer: String,
-    /// `host:port` where clients reach it.
+    /// Address at which API clients reach the new replica: `host:port`.
     api: String,
 }
 
-/// `POST /v1/cluster/join`: a new replica learns, and votes when it has caught up. Safe to repeat, until the answer is 200.
+/// `POST /v1/cluster/join`: adds a new replica.
+///
+/// The replica first copies the log as a learner and then becomes a voter. Repeat the request until it returns 200.
 #[utoipa::path(
     post,
     path = "/v1/cluster/join",
@@ -180,12 +185,12 @@ pub struct JoinBody {
 )]
 pub async fn join(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Json(body): Json<JoinBody>,
 ) -> Result<Answer<ClusterView>, Problem> {
     let JoinBody { node, peer, api: address } = body;
-    let (asked, act) = (asker.asked()?, Act::Join { node, peer: peer.clone() });
-    // It is repeated until the newcomer has caught up: one record is enough.
+    let (asked, act) = (requester.context_from_headers()?, Act::Join { node, peer: peer.clone() });
+    // The client repeats the request until the replica has caught up. One audit record is enough.
     if !api.node().is_member(node) {
         api.note(&asked, act.clone(), None).await?;
     }
@@ -194,10 +199,10 @@ pub async fn join(
     changed(api, &asked, act, joined).await
 }
 
-/// The members after a change of them; or why there was none, which is put on record.
+/// Returns the state of the cluster after a membership change. If the change failed, records the error in the audit log and returns it.
 async fn changed(
     api: Api,
-    asked: &Asked,
+    asked: &AuditContext,
     act: Act,
     result: Result<(), MemberError>,
 ) -> Result<Answer<ClusterView>, Problem> {
@@ -207,17 +212,19 @@ async fn changed(
     }
 }
 
-/// A replica that leaves.
+/// A replica to remove from the cluster.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "node": 2 })))]
 pub struct LeaveBody {
-    /// Its number.
+    /// Node number of the replica.
     #[schema(value_type = u64)]
     node: NodeId,
 }
 
-/// `POST /v1/cluster/leave`: a replica votes no longer, and is no member. Safe to repeat.
+/// `POST /v1/cluster/leave`: removes a replica from the cluster.
+///
+/// It is safe to repeat the request.
 #[utoipa::path(
     post,
     path = "/v1/cluster/leave",
@@ -229,34 +236,36 @@ pub struct LeaveBody {
 )]
 pub async fn leave(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Json(body): Json<LeaveBody>,
 ) -> Result<Answer<ClusterView>, Problem> {
-    let (asked, act) = (asker.asked()?, Act::Leave { node: body.node });
+    let (asked, act) = (requester.context_from_headers()?, Act::Leave { node: body.node });
     api.note(&asked, act.clone(), None).await?;
     let left = api.node().leave(body.node).await;
     changed(api, &asked, act, left).await
 }
 
-/// A replica that takes the place of another.
+/// A replica to replace, and the new one.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "node": 2, "with": 4, "peer": "10.0.0.12:7300", "api": "10.0.0.12:7400" })))]
 pub struct ReplaceBody {
-    /// The number of the one that goes.
+    /// Node number of the replica to remove.
     #[schema(value_type = u64)]
     node: NodeId,
-    /// The number of the one that comes: never one that was used before.
+    /// Node number of the new replica. It must never have been used before.
     #[schema(value_type = u64)]
     with: NodeId,
-    /// `host:port` where other replicas reach it.
+    /// Address at which other replicas reach the new replica: `host:port`.
     peer: String,
-    /// `host:port` where clients reach it.
+    /// Address at which API clients reach the new replica: `host:port`.
     api: String,
 }
 
-/// `POST /v1/cluster/replace`: a new replica learns, and when it has caught up, one change gives it the vote of another, which is no member
-/// any more. Safe to repeat, until the answer is 200.
+/// `POST /v1/cluster/replace`: replaces a replica with a new one.
+///
+/// The new replica first copies the log as a learner. Then a single change makes it a voter and removes the old one. Repeat the request
+/// until it returns 200.
 #[utoipa::path(
     post,
     path = "/v1/cluster/replace",
@@ -268,11 +277,11 @@ pub struct ReplaceBody {
 )]
 pub async fn replace(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Json(body): Json<ReplaceBody>,
 ) -> Result<Answer<ClusterView>, Problem> {
     let ReplaceBody { node, with, peer, api: address } = body;
-    let (asked, act) = (asker.asked()?, Act::Leave { node });
+    let (asked, act) = (requester.context_from_headers()?, Act::Leave { node });
     if !api.node().is_member(with) {
         api.note(&asked, Act::Join { node: with, peer: peer.clone() }, None).await?;
         api.note(&asked, act.clone(), None).await?;
@@ -282,28 +291,30 @@ pub async fn replace(
     changed(api, &asked, act, replaced).await
 }
 
-/// A replica that an operator works on.
+/// A request to start or end maintenance of a replica.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "node": 2, "on": true, "actor": "ann", "reason": "a new disk" })))]
 pub struct MaintenanceBody {
-    /// Its number.
+    /// Node number of the replica.
     #[schema(value_type = u64)]
     node: NodeId,
-    /// Whether it is in maintenance from now on.
+    /// True to start maintenance, false to end it.
     on: bool,
-    /// Who says so.
+    /// Your name, for the audit log.
     #[serde(default)]
     #[schema(max_length = 100)]
     actor: Option<String>,
-    /// Why.
+    /// Reason for the maintenance, for the audit log.
     #[serde(default)]
     #[schema(max_length = 200)]
     reason: Option<String>,
 }
 
-/// `POST /v1/cluster/maintenance`: a replica hands leadership over and is not in charge until its maintenance ends. It goes on voting and
-/// keeping the log, and remembers it over restarts. Safe to repeat.
+/// `POST /v1/cluster/maintenance`: starts or ends maintenance of a replica.
+///
+/// A replica in maintenance hands over leadership and can't be in charge of the devices. It still votes and stores the log. A restart does not end
+/// maintenance. It is safe to repeat the request.
 #[utoipa::path(
     post,
     path = "/v1/cluster/maintenance",
@@ -315,14 +326,15 @@ pub struct MaintenanceBody {
 )]
 pub async fn maintenance(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Json(body): Json<MaintenanceBody>,
 ) -> Result<Answer<ClusterView>, Problem> {
     let MaintenanceBody { node, on, actor, reason } = body;
     let said = Word { actor, reason };
-    // On record as leadership that moves, which replicas of every version read; `change` says what for.
+    // This is recorded as a leadership transfer, because replicas of all versions can read such a record. The field `change` says that it is about
+    // maintenance.
     let change = format!("maintenance of node {node} {}", if on { "begins" } else { "ends" });
-    let (asked, act) = (Asked { change, ..asker.says(&said)? }, Act::Transfer { to: None });
+    let (asked, act) = (AuditContext { change, ..requester.audit_context(&said)? }, Act::Transfer { to: None });
     api.note(&asked, act.clone(), None).await?;
     match api.node().set_maintenance(node, on).await {
         Ok(()) => Ok(show(State(api)).await),
@@ -331,21 +343,23 @@ pub async fn maintenance(
 }
 
 fn catching_up(node: NodeId, peer: &str) -> Problem {
-    let detail = format!("node {node} has not caught up, or does not answer at {peer}: repeat this until it has");
+    let detail = format!(
+        "node {node} has not caught up yet, or does not respond at {peer}: repeat the request until it succeeds"
+    );
     Problem::new(Kind::CatchingUp, detail)
 }
 
 impl Api {
-    /// Puts on record what is about to be done to the cluster, before it is: nothing is done without.
-    async fn note(&self, asked: &Asked, act: Act, refused: Option<String>) -> Result<(), Problem> {
+    /// Records a cluster change in the audit log before it is made. If recording fails, the change must not be made.
+    async fn note(&self, asked: &AuditContext, act: Act, refused: Option<String>) -> Result<(), Problem> {
         self.write(asked.clone(), Command::NoteAct { act, refused }).await.map(drop)
     }
 
-    /// Puts on record that it was not done after all, as far as this replica still can.
-    async fn note_refusal<E: ToString + Into<Problem>>(&self, asked: &Asked, act: Act, error: E) -> Problem {
+    /// Records in the audit log that a cluster change failed, if entries can still be committed. Returns the error as a problem.
+    async fn note_refusal<E: ToString + Into<Problem>>(&self, asked: &AuditContext, act: Act, error: E) -> Problem {
         let refused = Some(error.to_string().chars().take(REFUSAL_LENGTH_MAX).collect());
         if let Err(problem) = self.note(asked, act, refused).await {
-            tracing::warn!(?problem, actor = asked.actor, "A refusal is not in the audit log: {problem:?}");
+            tracing::warn!(?problem, actor = asked.actor, "Failed to record a refusal in the audit log: {problem:?}");
         }
         error.into()
     }

@@ -1,5 +1,5 @@
-//! Bodies and queries of the API, arbitrary and mutated: each is taken or refused with a problem of the right kind. A test: see
-//! tests/decoders/ for what every decoder owes; whole requests are sent by tests/http/fuzz.rs.
+//! Tests the decoders of bodies and queries with random and mutated input. Decoding must either succeed or return the right kind of problem.
+//! tests/decoders/ lists the requirements for all decoders, and tests/http/fuzz.rs sends complete requests.
 
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue, Uri};
@@ -14,12 +14,12 @@ use brigade_web::Fault;
 use brigade_web::extract::{parse_json as parse, parse_json_or_default as parse_or_default, query as parse_query};
 
 use super::access::Caller;
-use super::asker::{Asker, Word};
 use super::cluster::TransferBody;
 use super::extract::Plain;
 use super::kitchen::ZoneBody;
 use super::orders::NewOrderBody;
 use super::problems::{Kind, Problem};
+use super::requester::{Requester, Word};
 use super::tokens::NewTokenBody;
 use super::views::incident::DecisionBody;
 use super::views::recipe::{RecipeBody, SettingsBody};
@@ -28,7 +28,7 @@ use super::{devices, events, incidents, list};
 use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
 
 fn text<T: Serialize>(value: &T) -> Vec<u8> {
-    serde_json::to_vec(value).expect("it has text keys")
+    serde_json::to_vec(value).expect("all keys are strings")
 }
 
 fn bodies() -> Vec<Vec<u8>> {
@@ -47,22 +47,26 @@ fn bodies() -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn the_corpus_is_valid() {
-    let taken = |takes: fn(&[u8]) -> bool| bodies().iter().filter(|bytes| takes(bytes)).count();
-    assert_eq!(taken(|bytes| parse::<NewOrderBody>(&json(), bytes).is_ok()), 1);
-    assert_eq!(taken(|bytes| parse::<DecisionBody>(&json(), bytes).is_ok()), 1);
-    assert_eq!(taken(|bytes| parse::<NewTokenBody>(&json(), bytes).is_ok()), 1);
-    assert_eq!(taken(|bytes| parse::<RecipeBody>(&json(), bytes).is_ok()), 1);
-    assert_eq!(taken(|bytes| parse::<SettingsBody>(&json(), bytes).is_ok()), 1);
-    assert_eq!(taken(|bytes| parse_or_default::<Word>(&json(), bytes).is_ok()), 2, "its own and none");
+fn corpus_has_valid_body_for_each_type() {
+    let count_accepted = |accepts: fn(&[u8]) -> bool| bodies().iter().filter(|bytes| accepts(bytes)).count();
+    assert_eq!(count_accepted(|bytes| parse::<NewOrderBody>(&json(), bytes).is_ok()), 1);
+    assert_eq!(count_accepted(|bytes| parse::<DecisionBody>(&json(), bytes).is_ok()), 1);
+    assert_eq!(count_accepted(|bytes| parse::<NewTokenBody>(&json(), bytes).is_ok()), 1);
+    assert_eq!(count_accepted(|bytes| parse::<RecipeBody>(&json(), bytes).is_ok()), 1);
+    assert_eq!(count_accepted(|bytes| parse::<SettingsBody>(&json(), bytes).is_ok()), 1);
+    assert_eq!(
+        count_accepted(|bytes| parse_or_default::<Word>(&json(), bytes).is_ok()),
+        2,
+        "`Word` accepts its own example and the empty body"
+    );
 }
 
 fn json() -> HeaderMap {
     HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))])
 }
 
-/// Taken, or refused for the body's own sake.
-fn is_taken_or_refused<T>(result: Result<T, Fault>, kinds: &[Kind]) -> TestCaseResult {
+/// Checks that decoding succeeded or returned one of these problems.
+fn check_result<T>(result: Result<T, Fault>, kinds: &[Kind]) -> TestCaseResult {
     if let Err(problem) = result.map_err(Problem::from) {
         prop_assert!(kinds.contains(&problem.kind()), "{problem:?}");
         says_what_is_wrong(problem.detail())?;
@@ -71,18 +75,18 @@ fn is_taken_or_refused<T>(result: Result<T, Fault>, kinds: &[Kind]) -> TestCaseR
 }
 
 fn body<T: DeserializeOwned>(bytes: &[u8]) -> TestCaseResult {
-    is_taken_or_refused(parse::<T>(&json(), bytes), &[Kind::MalformedJson, Kind::Invalid, Kind::UnknownField])
+    check_result(parse::<T>(&json(), bytes), &[Kind::MalformedJson, Kind::Invalid, Kind::UnknownField])
 }
 
 fn query<T: DeserializeOwned>(uri: &Uri) -> TestCaseResult {
-    is_taken_or_refused(parse_query::<T>(uri), &[Kind::BadQuery])
+    check_result(parse_query::<T>(uri), &[Kind::BadQuery])
 }
 
 proptest! {
     #![proptest_config(cases(1_500))]
 
     #[test]
-    fn a_body_is_taken_or_refused_whatever_it_is_taken_for(bytes in mutated(bodies())) {
+    fn decoding_mutated_body_never_panics_or_returns_unexpected_problem(bytes in mutated(bodies())) {
         body::<NewOrderBody>(&bytes)?;
         body::<Word>(&bytes)?;
         body::<ZoneBody>(&bytes)?;
@@ -95,7 +99,7 @@ proptest! {
             let _ = said.decision();
         }
         if let Ok(word) = parse_or_default::<Word>(&json(), &bytes) {
-            let _ = Asker::new(Caller::Unknown, Word::default()).says(&word);
+            let _ = Requester::new(Caller::Unknown, Word::default()).audit_context(&word);
         }
         let detail = |result: Result<_, Fault>| result.map_err(|fault| fault.to_string());
         survives(&bytes, |bytes| detail(parse(&json(), bytes)), text::<RecipeBody>)?;
@@ -104,7 +108,7 @@ proptest! {
     }
 
     #[test]
-    fn a_query_is_taken_or_refused_whatever_it_is_taken_for(
+    fn decoding_random_query_never_panics_or_returns_unexpected_problem(
         text in "((limit|cursor|status|order|consistency|open|kind|state|after|wait)=[a-z0-9%+-]{0,24}&?){0,4}|[!-~]{0,60}",
     ) {
         if let Ok(uri) = format!("/v1/x?{text}").parse::<Uri>() {

@@ -1,7 +1,7 @@
-//! The API's OpenAPI description, made from the handlers: `/openapi.json`. Routes and description are one list (`super::routes`), so that
-//! neither has what the other lacks; tests/golden/openapi.json shows every change.
+//! Builds the OpenAPI description of the API, `/openapi.json`, from the handlers. The routes and the description come from the same list
+//! (`super::routes`), so they always match. Changes show up in tests/golden/openapi.json.
 //!
-//! Here is what routes have in common: problems by the route's shape, and headers. The kitchen knows nothing of any of it.
+//! This module adds the parts that many routes share: headers, and problems that depend on the kind of route.
 
 use axum::body::Bytes;
 use axum::extract::State;
@@ -14,36 +14,36 @@ use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 use brigade_web::{Conventions, Header, Shape, complete};
 
 use super::Api;
-use super::asker::{ACTOR_HEADER, ACTOR_LENGTH_MAX, REASON_HEADER, REASON_LENGTH_MAX};
 use super::problems::Kind;
+use super::requester::{ACTOR_HEADER, ACTOR_LENGTH_MAX, REASON_HEADER, REASON_LENGTH_MAX};
 
 #[derive(OpenApi)]
 #[openapi(
     info(
         title = "Brigade: a kitchen",
-        description = "Every replica serves it: orders, devices, the kitchen and its cluster. Writes may go to any replica; reads show everything that \
-            was acknowledged before them. Errors are RFC 9457 problems with stable types. docs/api.md says more. What is no path of this document \
-            is answered with `unknown-route`, and another method of one of its paths with `method-not-allowed` and the header `allow`."
+        description = "Orders, devices, settings and the controller cluster of one kitchen. Every replica serves this API. Writes can be sent to any \
+            replica. Reads include all changes that were acknowledged before the request. Errors are RFC 9457 problems with stable types. Requests to \
+            other paths return `unknown-route`. Other methods on these paths return `method-not-allowed` with the header `allow`. See docs/orders/api.md."
     ),
-    servers((url = "/", description = "The replica that is asked.")),
+    servers((url = "/", description = "The replica that serves this description.")),
     tags(
-        (name = "orders", description = "Placing and following orders and their pizzas."),
-        (name = "devices", description = "Robots, ovens and cameras, and an operator's word about them."),
+        (name = "orders", description = "Place and track orders and their pizzas."),
+        (name = "devices", description = "Robots, ovens and cameras, and operators' instructions for them."),
         (name = "kitchen", description = "The kitchen as a whole."),
-        (name = "menu", description = "Recipes and the site's settings: read whole, replaced whole."),
-        (name = "people", description = "Questions that wait for a person, and what a person should see to."),
-        (name = "events", description = "What happens, and what happened."),
-        (name = "access", description = "Who may use this API, and for what: docs/ACCESS.md has the table of routes and roles."),
-        (name = "cluster", description = "The replicas."),
-        (name = "backend", description = "For the main backend in poll mode."),
-        (name = "monitoring", description = "For supervisors and monitoring."),
-        (name = "page", description = "The page for people, and this description.")
+        (name = "menu", description = "Recipes and the kitchen's settings. A write replaces the whole recipe or all settings."),
+        (name = "people", description = "Questions and problems that require a person's attention."),
+        (name = "events", description = "Current and past events."),
+        (name = "access", description = "Tokens, access rights and the audit log. docs/operate/access.md lists the roles for each route."),
+        (name = "cluster", description = "The controller cluster and its replicas."),
+        (name = "backend", description = "The exchange with the main backend in poll mode."),
+        (name = "monitoring", description = "Health checks and metrics."),
+        (name = "page", description = "The web page, and this description.")
     ),
     security(("token" = []))
 )]
 pub struct Description;
 
-/// `GET /openapi.json`: this API, described.
+/// `GET /openapi.json`: returns the OpenAPI description of this API.
 #[utoipa::path(
     get,
     path = "/openapi.json",
@@ -56,7 +56,7 @@ pub async fn openapi(State(api): State<Api>) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/json")], api.description())
 }
 
-/// The description with all that its routes have in common, as it is served.
+/// Completes the description with the shared parts, and returns it as JSON text.
 pub fn text(mut description: utoipa::openapi::OpenApi) -> Bytes {
     let components = description.components.get_or_insert_default();
     components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
@@ -65,7 +65,7 @@ pub fn text(mut description: utoipa::openapi::OpenApi) -> Bytes {
     text.into()
 }
 
-/// Problems that any route of this shape may answer.
+/// Returns the problems that every route of this shape can return.
 fn problems(shape: &Shape) -> Vec<Kind> {
     let mut kinds = Vec::new();
     if !shape.is_open {
@@ -84,19 +84,20 @@ fn problems(shape: &Shape) -> Vec<Kind> {
         kinds.extend([Kind::NoQuorum, Kind::Stopping]);
     }
     if shape.is_read {
-        // Streams and polls bound themselves.
+        // Streams and polls have their own time limits.
         kinds.extend((shape.path != super::events::PATH).then_some(Kind::TimeLimit));
     } else {
-        // Every write is on record: what it says for that is bounded.
+        // Every write creates an audit record, whose texts have a maximum length.
         kinds.push(Kind::Invalid);
-        // Every write's body is read and bounded, its sender's page looked at, and its outcome may stay unknown.
+        // Every write has a size limit for its body and an origin check, and its outcome can remain unknown.
         kinds.extend([Kind::MalformedJson, Kind::TooLarge, Kind::ForeignOrigin]);
         kinds.extend([Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping, Kind::TimeLimit]);
     }
     kinds
 }
 
-/// Who asks for a change, and why, where the body has no room for it: for the audit log. A quote changes nothing.
+/// Returns the optional headers for the caller's name and reason, which go into the audit log. Reads and quotes have none, because they
+/// change nothing.
 fn parameters(shape: &Shape) -> Vec<Value> {
     if shape.is_read || shape.path == super::quotes::PATH {
         return Vec::new();
@@ -105,8 +106,8 @@ fn parameters(shape: &Shape) -> Vec<Value> {
         let schema = json!({ "type": "string", "maxLength": max });
         json!({ "name": name, "in": "header", "required": false, "description": what, "schema": schema })
     };
-    let actor = "Whom the caller says he is, for the audit log. The body's `actor` goes before it, and the token's name before both.";
-    let reason = "Why he asks, for the audit log. The body's `reason` goes before it.";
+    let actor = "Name of the person making the request, for the audit log. `actor` in the body takes precedence. The audit log shows it after the token's name.";
+    let reason = "Reason for the request, for the audit log. `reason` in the body takes precedence.";
     vec![
         header(ACTOR_HEADER.as_str(), actor, ACTOR_LENGTH_MAX),
         header(REASON_HEADER.as_str(), reason, REASON_LENGTH_MAX),
@@ -121,36 +122,42 @@ fn headers() -> Vec<Header> {
         (
             "brigade-index",
             |_, _| true,
-            always("The log index that the answer stands for: events go on behind it without gap.", number.clone()),
+            always(
+                "Log index of the state in this response. Pass it to `/v1/events` as `after` to get all later events.",
+                number.clone(),
+            ),
         ),
-        ("brigade-node", |_, _| true, always("The replica that answered.", number)),
+        ("brigade-node", |_, _| true, always("Node number of the replica that served the request.", number)),
         (
             "brigade-leader",
             |_, _| true,
-            always("The replica that leads, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
+            always("Node number of the leader, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
         ),
         (
             "brigade-staleness-ms",
             |shape, status| shape.takes("query", "consistency") && status == 200,
             header(
-                "With consistency=stale: how many milliseconds the answer may be behind, or `unknown`.",
+                "With `consistency=stale`: maximum age of the response in milliseconds, or `unknown`.",
                 json!({ "type": "string", "pattern": "^([0-9]+|unknown)$" }),
             ),
         ),
         (
             "brigade-not-applied",
             |shape, status| !shape.is_read && status == 503,
-            header("`true` proves that nothing was written.", json!({ "type": "string", "const": "true" })),
+            header("`true` means that the request changed nothing.", json!({ "type": "string", "const": "true" })),
         ),
         (
             "www-authenticate",
             |_, status| status == 401,
-            always("`Bearer`: how to say who asks.", json!({ "type": "string", "pattern": "^Bearer" })),
+            always("Required authentication scheme: `Bearer`.", json!({ "type": "string", "pattern": "^Bearer" })),
         ),
         (
             "retry-after",
             |_, status| matches!(status, 429 | 503 | 507),
-            header("When to come back, in seconds.", json!({ "type": "string", "pattern": "^[0-9]+$" })),
+            header(
+                "Time to wait before the next attempt, in seconds.",
+                json!({ "type": "string", "pattern": "^[0-9]+$" }),
+            ),
         ),
     ]
 }

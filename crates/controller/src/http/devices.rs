@@ -1,4 +1,4 @@
-//! Devices, and an operator's word about them.
+//! Lists devices and carries out operators' instructions for them.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -9,32 +9,32 @@ use brigade_protocol::Id as IdText;
 
 use super::Api;
 use super::answer::Answer;
-use super::asker::{Asker, Word};
 use super::extract::{Consistency, Id, MaybeJson, Plain, Query};
 use super::problems::{Kind, Problem};
+use super::requester::{Requester, Word};
 use super::views::Items;
 use super::views::device::DeviceView;
 use super::views::words::DeviceKindWord;
 
-/// `?kind=oven&state=IDLE`.
+/// Query parameters, such as `?kind=oven&state=IDLE`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// Only this kind.
+    /// Return only devices of this kind.
     #[serde(default)]
     #[param(value_type = Option<DeviceKindWord>, inline)]
     kind: Option<DeviceKind>,
-    /// Only those in this state: IDLE, BUSY, … in capitals or not.
+    /// Return only devices in this state, such as IDLE or BUSY. Case is ignored.
     #[serde(default)]
     state: Option<String>,
-    /// How fresh the answer must be.
+    /// Whether the response must be up to date. Default: `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: Consistency,
 }
 
-/// `GET /v1/devices`: the kitchen's devices.
+/// `GET /v1/devices`: lists the devices.
 #[utoipa::path(
     get,
     path = "/v1/devices",
@@ -55,13 +55,13 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     Ok(read.await?.map(|items| Items { items }))
 }
 
-/// `GET /v1/devices/{id}`: one device with its lanes, failures and quarantine.
+/// `GET /v1/devices/{id}`: returns one device with its lanes, failures and quarantine.
 #[utoipa::path(
     get,
     path = "/v1/devices/{id}",
     operation_id = "show_device",
     tag = "devices",
-    params(("id" = IdText, Path, description = "The device's id."), Plain),
+    params(("id" = IdText, Path, description = "Device ID."), Plain),
     responses((status = 200, body = DeviceView)),
     extensions(("x-problems" = json!([Kind::UnknownDevice]))),
 )]
@@ -74,7 +74,7 @@ pub async fn show(
     read.await?.or(|| Refusal::UnknownDevice { device: id.clone() }.into())
 }
 
-/// One route for each of an operator's words about a device.
+/// Generates one route for each instruction that operators can give for a device.
 macro_rules! directives {
     ($($(#[$doc:meta])* $name:ident = $path:literal $operation:literal $directive:ident;)*) => { $(
         $(#[$doc])*
@@ -83,51 +83,55 @@ macro_rules! directives {
             path = $path,
             operation_id = $operation,
             tag = "devices",
-            params(("id" = IdText, Path, description = "The device's id.")),
+            params(("id" = IdText, Path, description = "Device ID.")),
             request_body = Option<Word>,
             responses((status = 200, body = DeviceView)),
             extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::DeviceState, Kind::RulesTooOld]))),
         )]
         pub async fn $name(
             State(api): State<Api>,
-            asker: Asker,
+            requester: Requester,
             Id(id): Id<DeviceId>,
             MaybeJson(said): MaybeJson<Word>,
         ) -> Result<Answer<DeviceView>, Problem> {
-            direct(&api, &asker, id, &said, Directive::$directive).await
+            direct(&api, &requester, id, &said, Directive::$directive).await
         }
     )* };
 }
 
 directives! {
-    /// `POST /v1/devices/{id}/adopt`: a device belongs to this kitchen.
+    /// `POST /v1/devices/{id}/adopt`: accepts a new device into the kitchen.
     adopt = "/v1/devices/{id}/adopt" "adopt_device" Adopt;
-    /// `POST /v1/devices/{id}/drain`: a device finishes what it has, and gets nothing more.
+    /// `POST /v1/devices/{id}/drain`: lets a device finish its current work and assigns it no new work.
     drain = "/v1/devices/{id}/drain" "drain_device" Drain;
-    /// `POST /v1/devices/{id}/hold`: a device stops where it is.
+    /// `POST /v1/devices/{id}/hold`: pauses a device until it is resumed.
     hold = "/v1/devices/{id}/hold" "hold_device" Hold;
-    /// `POST /v1/devices/{id}/resume`: a device goes on, after hold, drain or maintenance.
+    /// `POST /v1/devices/{id}/resume`: returns a device to service after a hold, drain or maintenance.
     resume = "/v1/devices/{id}/resume" "resume_device" Resume;
-    /// `POST /v1/devices/{id}/maintenance`: a technician has a device.
+    /// `POST /v1/devices/{id}/maintenance`: takes a device out of service for maintenance.
     maintenance = "/v1/devices/{id}/maintenance" "maintain_device" Maintain;
-    /// `POST /v1/devices/{id}/release`: a device is let out of quarantine.
+    /// `POST /v1/devices/{id}/release`: ends a device's quarantine.
+    ///
+    /// The device returns to service after a self-test and a trial task.
     release = "/v1/devices/{id}/release" "release_device" Release;
-    /// `POST /v1/devices/{id}/retire`: a device is gone for good.
+    /// `POST /v1/devices/{id}/retire`: removes a device from the kitchen permanently.
     retire = "/v1/devices/{id}/retire" "retire_device" Retire;
-    /// `POST /v1/devices/{id}/heat-off`: switches off an oven. Its pizzas are discarded and made again.
+    /// `POST /v1/devices/{id}/heat-off`: switches off an oven.
+    ///
+    /// The pizzas in it are discarded and made again.
     heat_off = "/v1/devices/{id}/heat-off" "switch_heat_off" HeatOff;
 }
 
 async fn direct(
     api: &Api,
-    asker: &Asker,
+    requester: &Requester,
     id: DeviceId,
     said: &Word,
     directive: Directive,
 ) -> Result<Answer<DeviceView>, Problem> {
-    let asked = asker.says(said)?;
+    let asked = requester.audit_context(said)?;
     let actor = asked.signature();
     api.write(asked, Command::DirectDevice { device: id.clone(), directive, actor }).await?;
-    let seen = api.look(|kitchen, now| kitchen.device(&id).map(|d| DeviceView::of(d, kitchen, now)));
-    seen.or(|| Problem::new(Kind::UnknownDevice, format!("device {id} is gone")))
+    let seen = api.read_now(|kitchen, now| kitchen.device(&id).map(|d| DeviceView::of(d, kitchen, now)));
+    seen.or(|| Problem::new(Kind::UnknownDevice, format!("device {id} no longer exists")))
 }

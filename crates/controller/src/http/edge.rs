@@ -1,6 +1,8 @@
-//! What every request passes: a time limit, and headers that tell which replica answered and who leads. Behind it, one calling the next:
-//! whose page it is (`origin`), who asks (`access`), and where it is done (`forward`). One layer of the router is enough for all: each more
-//! would copy the whole of what is behind it, for every request.
+//! The outermost layer for all requests. It sets a time limit and adds headers with the node numbers of the leader and of the replica that served the
+//! request.
+//!
+//! It then calls the next steps in turn: the origin check for web pages (`origin`), authentication (`access`), and forwarding (`forward`).
+//! They share one router layer, because each additional layer would clone all layers below it for every request.
 
 use std::time::Duration;
 
@@ -15,25 +17,26 @@ use super::answer::INDEX_HEADER;
 use super::origin;
 use super::problems::{Kind, Problem};
 
-/// Which replica answered.
+/// Header with the node number of the replica that served the request.
 pub const NODE_HEADER: HeaderName = HeaderName::from_static("brigade-node");
-/// Which replica leads, as far as that one knows; or `none`.
+/// Header with the node number of the leader, or `none` if this replica does not know who the leader is.
 pub const LEADER_HEADER: HeaderName = HeaderName::from_static("brigade-leader");
 
-/// Longer than a proposal and its way to the leader together. Streams and long polls bound themselves.
+/// Time limit for a request. It must be longer than the time to forward a request to the leader and commit its entry. Streams and long polls have
+/// their own limits.
 const REQUEST_LIMIT: Duration = Duration::from_secs(15);
 
-/// Runs the request within its time, and labels the answer.
+/// Handles a request within the time limit, and adds the headers to the response.
 pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Response {
     let begun = Instant::now();
     let method = request.method().clone();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());
-    // Whatever the handler reads, it has at least this.
+    // The state that the handler reads is at least this recent.
     let index = api.node().applied_index();
     let mut response = if route == super::events::PATH {
-        origin::of_this_kitchen(&api, request, next).await
+        origin::check_origin(&api, request, next).await
     } else {
-        let answer = origin::of_this_kitchen(&api, request, next);
+        let answer = origin::check_origin(&api, request, next);
         timeout(REQUEST_LIMIT, answer).await.unwrap_or_else(|_| too_slow(&method).into_response())
     };
     label(&api, index, &mut response);
@@ -43,7 +46,10 @@ pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Respo
 
 fn too_slow(method: &Method) -> Problem {
     if method.is_safe() {
-        return Problem::new(Kind::TimeLimit, "this replica is too slow: try again, or ask another one");
+        return Problem::new(
+            Kind::TimeLimit,
+            "this replica did not respond in time: try again, or use another replica",
+        );
     }
     Problem::outcome_unknown()
 }
@@ -51,7 +57,7 @@ fn too_slow(method: &Method) -> Problem {
 fn label(api: &Api, index: u64, response: &mut Response) {
     let leader = api.node().leader().map_or(HeaderValue::from_static("none"), |l| HeaderValue::from(l.node));
     let headers = response.headers_mut();
-    // A forwarded answer carries the leader's.
+    // A forwarded response already has the leader's headers.
     headers.entry(INDEX_HEADER).or_insert(HeaderValue::from(index));
     headers.entry(NODE_HEADER).or_insert(HeaderValue::from(api.node().node_id()));
     headers.entry(LEADER_HEADER).or_insert(leader);

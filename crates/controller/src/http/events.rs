@@ -1,8 +1,9 @@
-//! The stream of events: server-sent events, or long polls, from any log index that the ring still has, on any replica.
+//! Delivers the kitchen's events as server-sent events or by long polling. Clients can start at any log index that is still stored, on any
+//! replica.
 //!
-//! What is sent is always read from the ring, by each caller or once for all who are near its end (`recent`); the applied index only wakes. So
-//! there is no seam between past and present at which something could be missed or sent twice, and a replica that was brought up by a
-//! snapshot notices its gap.
+//! Events are always read from the ring buffer in the database. Callers that are nearly up to date share one read (`recent`). Each of the others
+//! reads the buffer itself. The applied index is only a wake-up signal. This way, no event is lost or repeated when a caller catches up, and a
+//! replica that has been restored from a snapshot notices the gap.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -22,7 +23,7 @@ use brigade_replica::{EventsError, RaftNode};
 use brigade_web::{IDLE, event_stream, last_event_id};
 
 use super::access::Caller;
-use super::answer::{INDEX_HEADER, LEADER_WAIT, LOOK_AGAIN};
+use super::answer::{INDEX_HEADER, LEADER_WAIT, RETRY_PAUSE};
 use super::extract::{Consistency, Query};
 use super::health;
 use super::problems::{Kind, Problem};
@@ -30,45 +31,48 @@ use super::recent::Line;
 use super::views::event::{EventMessage, EventPage};
 use super::{Api, STREAMS_MAX};
 
-/// The path: what waits there bounds itself.
+/// Path of the events. Streams and polls have their own time limits.
 pub const PATH: &str = "/v1/events";
 
-/// Entries per page of a stream, and the default and the most of a poll.
+/// Number of entries per page of a stream, and the default limit for a poll. `POLL_MAX` is the maximum limit for a poll.
 const PAGE: usize = 256;
 const POLL_MAX: usize = 1_000;
-/// The longest poll.
+/// Maximum duration of a poll, in seconds.
 const WAIT_S_MAX: u64 = 60;
-/// With many followers each is told a little later, several entries at once: all of them together are told so often, in a second.
-/// A thousand are told five times a second each, and cost orders nothing.
-const TOLD_PER_S: u32 = 5_000;
+/// Maximum number of deliveries per second, across all streams. The more streams are open, the less often each one receives events. For example, each
+/// of 1,000 streams receives events five times a second. This prevents streams from slowing down orders.
+const DELIVERIES_PER_S: u32 = 5_000;
 
-/// `?after=INDEX`, and for a poll `&wait=SECONDS&limit=N`.
+/// Query parameters: `?after=INDEX` for streams, and also `&wait=SECONDS&limit=N` for polls.
 #[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct EventsQuery {
-    /// Only what is behind this log index; now, if it is missing.
+    /// Return only events after this log index. Default: only new events.
     #[serde(default)]
     after: Option<u64>,
-    /// Makes it a long poll of so many seconds.
+    /// Use long polling, and wait for events for up to this many seconds.
     #[serde(default)]
     #[param(maximum = 60)]
     wait: Option<u64>,
-    /// How many entries a poll returns at most; 256 if it is missing. Only for polls.
+    /// Maximum number of log entries that a poll returns. Default: 256. Only allowed with `wait`.
     #[serde(default)]
     #[param(minimum = 1, maximum = 1_000)]
     limit: Option<usize>,
-    /// `stale` also reads from a replica that is cut off from the others. Otherwise such a replica answers 503 and ends its streams.
+    /// With `stale`, a replica returns events even if it has lost contact with the other replicas. By default, it then returns 503 and ends its
+    /// streams.
     #[serde(default)]
     #[param(inline)]
     consistency: Consistency,
 }
 
-/// `GET /v1/events`: what happens, as server-sent events, or with `wait` as a long poll.
+/// `GET /v1/events`: returns the kitchen's events as a stream, or by long polling if `wait` is given.
 ///
-/// Each event of a stream has a log index as its `id` and one entry as its `data`. It goes on behind `Last-Event-ID`, or `after`, on any
-/// replica and also after a failover. An event without data only says how far the stream is; `event: gone` ends it when the replica's
-/// ring has lost what would come next, and `event: cut-off` when the replica no longer hears the others.
+/// The stream uses server-sent events. Each message has the events of one log entry as its `data` and the log index as its `id`. To resume after a
+/// disconnection, send the last `id` as `Last-Event-ID` or `after`. This works with every replica, even after a failover.
+///
+/// A message without data only reports the current log index. `event: gone` ends the stream if the replica no longer has the next events. `event:
+/// cut-off` ends the stream if the replica has lost contact with the other replicas.
 #[utoipa::path(
     get,
     path = "/v1/events",
@@ -79,13 +83,13 @@ pub struct EventsQuery {
         (
             "Last-Event-ID" = Option<u64>,
             Header,
-            description = "The id of the last event that was seen: goes before `after`.",
+            description = "ID of the last message that the client received. Takes precedence over `after`.",
         ),
     ),
     responses(
         (
             status = 200,
-            description = "With `wait` a page, without it a stream.",
+            description = "A page of events if `wait` is given, otherwise a stream.",
             content((EventPage = "application/json"), (EventMessage = "text/event-stream")),
         ),
     ),
@@ -103,14 +107,16 @@ pub async fn events(
     tail.check().await?;
     match query.wait {
         Some(wait_s) => poll(tail, wait_s, query.limit.unwrap_or(PAGE)).await,
-        None if query.limit.is_some() => Err(Problem::new(Kind::BadQuery, "limit is for polls: add wait=SECONDS")),
+        None if query.limit.is_some() => {
+            Err(Problem::new(Kind::BadQuery, "limit is only allowed for polls: add wait=SECONDS"))
+        }
         None => stream(&api, caller, tail).await,
     }
 }
 
 async fn poll(mut tail: Tail, wait_s: u64, limit: usize) -> Result<Response, Problem> {
     if wait_s > WAIT_S_MAX || !(1..=POLL_MAX).contains(&limit) {
-        let detail = format!("wait is at most {WAIT_S_MAX} seconds, limit is 1 to {POLL_MAX}");
+        let detail = format!("wait must be at most {WAIT_S_MAX} seconds, and limit must be 1 to {POLL_MAX}");
         return Err(Problem::new(Kind::BadQuery, detail));
     }
     let until = Instant::now() + Duration::from_secs(wait_s);
@@ -125,11 +131,12 @@ async fn poll(mut tail: Tail, wait_s: u64, limit: usize) -> Result<Response, Pro
 }
 
 async fn stream(api: &Api, caller: Caller, mut tail: Tail) -> Result<Response, Problem> {
-    let place = api.0.streams.clone().try_acquire_owned();
-    let place = place.map_err(|_| Problem::new(Kind::TooManyStreams, "ask another replica, or poll"))?;
-    // Before the head is sent, so that a gap is a 410 and not a broken stream.
+    let permit = api.0.streams.clone().try_acquire_owned();
+    let permit =
+        permit.map_err(|_| Problem::new(Kind::TooManyStreams, "use another replica, or poll with wait=SECONDS"))?;
+    // Read the first page before the response headers are sent. Missing events then cause status 410 instead of a broken stream.
     let first = tail.page(PAGE).await?;
-    Ok(event_stream(messages(api.clone(), caller, tail, first, place)))
+    Ok(event_stream(messages(api.clone(), caller, tail, first, permit)))
 }
 
 fn messages(
@@ -137,11 +144,11 @@ fn messages(
     caller: Caller,
     mut tail: Tail,
     first: Vec<Line>,
-    place: OwnedSemaphorePermit,
+    permit: OwnedSemaphorePermit,
 ) -> impl Stream<Item = Result<Message, Infallible>> {
     async_stream::stream! {
-        let _place = place;
-        yield Ok(Message::default().retry(Duration::from_secs(1)).comment("events of a kitchen"));
+        let _permit = permit;
+        yield Ok(Message::default().retry(Duration::from_secs(1)).comment("kitchen events"));
         let mut entries = first;
         loop {
             for entry in &entries {
@@ -152,12 +159,12 @@ fn messages(
                     yield Ok(Message::default().event("cut-off").data(problem.detail()));
                     return;
                 }
-                // Only an id: browsers note it and show nothing.
+                // Send a message with only an ID. Browsers store the ID, but do not dispatch an event.
                 yield Ok(Message::default().id(tail.after.to_string()));
             }
             tail.pause().await;
-            // A token that was revoked ends what it began, at the latest when the stream next says where it is.
-            if tail.stop.is_cancelled() || !api.is_still_good(&caller) {
+            // End the stream if its token has expired or been revoked. This is checked after each delivery, and regularly while the stream is idle.
+            if tail.stop.is_cancelled() || !api.is_still_valid(&caller) {
                 return;
             }
             entries = match tail.next_until(Instant::now() + IDLE, PAGE).await {
@@ -175,7 +182,7 @@ fn message(line: &Line) -> Message {
     Message::default().id(line.index.to_string()).data(&line.text)
 }
 
-/// A place in the events, and what wakes it.
+/// A reader's position in the event log, with the signals that wake the reader.
 struct Tail {
     api: Api,
     after: u64,
@@ -190,7 +197,8 @@ impl Tail {
         Self { api: api.clone(), after, applied: api.node().applied_watch(), stop, consistency }
     }
 
-    /// Returns an error if this replica is cut off, because "no events" would then mean nothing. Waits for an election to end.
+    /// Returns an error if this replica is cut off, because it might then miss events without noticing. Waits up to `LEADER_WAIT` for an
+    /// election to end.
     async fn check(&self) -> Result<(), Problem> {
         if self.consistency != Consistency::Linearizable {
             return Ok(());
@@ -199,23 +207,23 @@ impl Tail {
         while let Some(why) = health::cut_off(&self.api).await {
             if Instant::now() >= until {
                 let detail =
-                    format!("{why}. Ask another replica, or add consistency=stale to follow what this one knows");
+                    format!("{why}. Use another replica, or add consistency=stale to follow this replica's own state");
                 return Err(Problem::new(Kind::NoLeader, detail));
             }
-            sleep(LOOK_AGAIN).await;
+            sleep(RETRY_PAUSE).await;
         }
         Ok(())
     }
 
-    /// The longer, the more there are who follow. Ends early when the program does.
+    /// Pauses between two deliveries. The more streams are open, the longer the pause. Returns early if the process is stopping.
     async fn pause(&self) {
         let followers = STREAMS_MAX - self.api.0.streams.available_permits();
-        let pause = Duration::from_secs(1) * followers as u32 / TOLD_PER_S;
-        // Cut short or not: whoever waits looks at `stop` next.
+        let pause = Duration::from_secs(1) * followers as u32 / DELIVERIES_PER_S;
+        // The caller checks `stop` next, so it does not matter whether the pause was cut short.
         let _ = self.stop.run_until_cancelled(sleep(pause)).await;
     }
 
-    /// The next entries with events; empty when there were none in time, or the program stops.
+    /// Returns the next entries with events. Empty if there are none by the deadline, or if the process is stopping.
     async fn next_until(&mut self, until: Instant, limit: usize) -> Result<Vec<Line>, EventsError> {
         loop {
             let entries = self.page(limit).await?;
@@ -230,13 +238,13 @@ impl Tail {
         }
     }
 
-    /// What the ring has now behind the place, which moves on over all that was looked at.
+    /// Returns the available entries after the current position, and advances the position past everything that was read.
     async fn page(&mut self, limit: usize) -> Result<Vec<Line>, EventsError> {
         let upto = *self.applied.borrow_and_update();
         let (node, after) = (self.api.node().clone(), self.after);
-        let entries = match self.api.0.recent.behind(&node, after, upto, limit).await {
+        let entries = match self.api.0.recent.entries_after(&node, after, upto, limit).await {
             Some(lines) => lines,
-            None => tokio::task::spawn_blocking(move || far_behind(&node, after, limit))
+            None => tokio::task::spawn_blocking(move || read_from_database(&node, after, limit))
                 .await
                 .map_err(std::io::Error::other)??,
         };
@@ -249,7 +257,7 @@ impl Tail {
     }
 }
 
-/// From the ring itself.
-fn far_behind(node: &RaftNode, after: u64, limit: usize) -> Result<Vec<Line>, EventsError> {
+/// Reads entries from the ring buffer in the database.
+fn read_from_database(node: &RaftNode, after: u64, limit: usize) -> Result<Vec<Line>, EventsError> {
     Ok(node.events_after(after, limit)?.iter().map(Line::of).collect())
 }

@@ -1,6 +1,6 @@
-//! What handlers take from a request: ids, queries and JSON, each with a problem document for what is wrong.
+//! Extracts IDs, query parameters and JSON bodies from requests. If the input is invalid, the response is a problem document.
 //!
-//! Unknown fields are refused: a misspelt option must not be ignored in silence.
+//! Unknown fields are rejected, so that a misspelt option is not silently ignored.
 
 use std::str::FromStr;
 
@@ -12,49 +12,50 @@ use super::problems::{Kind, Problem};
 
 brigade_web::extractors!();
 
-/// How the path names a pizza, for the description.
+/// The path parameter for a pizza, for the OpenAPI description.
 #[derive(IntoParams)]
 #[into_params(parameter_in = Path)]
-#[expect(dead_code, reason = "it is described, and read as an `Id`")]
+#[expect(dead_code, reason = "only used in the OpenAPI description")]
 pub struct PizzaPath {
-    /// Order number, item, and generation.
+    /// Pizza ID: order number, item and generation.
     #[param(pattern = r"^(0|[1-9]\d{0,18})\.(0|[1-9]\d{0,3})\.(0|[1-9]\d{0,3})$", example = "17.2.0")]
     id: String,
 }
 
-/// How fresh an answer must be.
+/// Whether a read must be up to date.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Consistency {
-    /// Everything that was acknowledged anywhere before the request is in the answer.
+    /// The response includes every change that any replica confirmed before the request.
     #[default]
     Linearizable,
-    /// What this replica has, at once; it may be behind.
+    /// The response is immediate and contains this replica's state, which may be out of date.
     Stale,
 }
 
-/// The query of a read that has no other options.
+/// Query parameters for reads that have no other parameters.
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct Plain {
-    /// How fresh the answer must be.
+    /// `linearizable` includes every change that was confirmed before the request. `stale` is faster, but the response may be out of date. Default:
+    /// `linearizable`.
     #[serde(default)]
     #[param(inline)]
     pub consistency: Consistency,
 }
 
-/// The id of what is new, in the header Idempotency-Key; `what` names it.
+/// Returns the ID from the `Idempotency-Key` header. `what` is the kind of object that is being created, for the error message.
 pub fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &str) -> Result<T, Problem> {
     let key = headers.get("idempotency-key").and_then(|v| v.to_str().ok()).map(|v| v.trim().trim_matches('"'));
     let key = key.ok_or_else(|| {
-        let detail = format!("send the header idempotency-key with an id of your choice, and repeat it when you try again: it names the {what}");
+        let detail = format!("send an idempotency-key header with an ID of your choice, and send the same ID when you retry. It becomes the ID of the {what}");
         Problem::new(Kind::MissingIdempotencyKey, detail)
     })?;
     key.parse().map_err(|e: T::Err| Problem::new(Kind::BadId, e))
 }
 
-/// Refuses a text that is too long for the record.
+/// Returns the text, or a problem if it is too long for the audit log.
 pub fn at_most(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
     if text.chars().count() <= characters_max {
         return Ok(text);

@@ -1,7 +1,7 @@
-//! Writes go to the leader, whichever replica was asked.
+//! Forwards writes to the leader, so that clients can send them to any replica.
 //!
-//! The body is read and bounded here, once, so that it can be sent again while an election is under way. A request is sent again
-//! only after proof that it was not applied; else the outcome is unknown, and the caller repeats it with its key.
+//! The body is read once, with a size limit, so that the request can be sent again during an election. This happens only if the request has certainly
+//! not been applied. Otherwise, its outcome is unknown, and the client must retry the request with the same key.
 
 use std::time::Duration;
 
@@ -20,42 +20,41 @@ use brigade_net::tls::Dialer;
 use brigade_replica::LeaderInfo;
 
 use super::Api;
-use super::answer::{LEADER_WAIT, LOOK_AGAIN};
+use super::answer::{LEADER_WAIT, RETRY_PAUSE};
 use super::problems::{Kind, NOT_APPLIED_HEADER, Problem};
 
-/// The largest body, in bytes.
+/// Maximum size of a request body, in bytes.
 pub const BODY_BYTES_MAX: usize = 1 << 20;
 
-/// A body up to here is read by whoever sends it; of larger ones, of settings with many recipes or an answer of the backend, only so many are
-/// held at once, and more wait. Else a thousand callers who never finish would hold a gigabyte, each within its limit.
+/// Bodies up to this size, in bytes, are read without a permit. At most `LARGE_BODIES_MAX` larger bodies are held in memory at the same time, and
+/// further ones have to wait. Without this limit, a thousand clients that never finish sending their bodies could take up a gigabyte of memory.
 const SMALL_BODY_BYTES: usize = 64 << 10;
-/// See `SMALL_BODY_BYTES`.
+/// Maximum number of bodies above `SMALL_BODY_BYTES` that are held in memory at the same time.
 pub const LARGE_BODIES_MAX: usize = 32;
 
-/// How long a large body waits for its place.
+/// Maximum time that a large body waits for a permit.
 const LARGE_BODY_WAIT: Duration = Duration::from_secs(5);
 
-/// A body that is too large is read on for so many bytes and so long, so that its sender gets to see the answer.
+/// Maximum size of the part of an oversized body that the server reads and discards, and maximum time for doing so. If the server stopped reading
+/// immediately, the client might not see the response.
 const DRAIN_BYTES_MAX: usize = 32 << 20;
 const DRAIN_LIMIT: Duration = Duration::from_secs(2);
 
-/// Who passed the request on: it is not passed on again.
+/// Header with the node number of the replica that forwarded the request. A request with this header is not forwarded again.
 const FORWARDED_HEADER: HeaderName = HeaderName::from_static("brigade-forwarded-by");
 
-/// Longer than a proposal takes before its outcome is called unknown.
+/// Time limit for a forwarded request. It must be longer than the time after which the outcome of a proposal is considered unknown.
 const FORWARD_LIMIT: Duration = Duration::from_secs(8);
 
-/// The client for forwarding. Idle connections are dropped before the other side drops them.
+/// Builds the HTTP client for forwarding. It closes idle connections before the other replica does.
 pub fn client(dialer: &Dialer) -> reqwest::Client {
     let builder = dialer.http().redirect(reqwest::redirect::Policy::none());
     let builder = builder.connect_timeout(Duration::from_millis(500)).timeout(FORWARD_LIMIT);
-    builder
-        .pool_idle_timeout(Duration::from_secs(5))
-        .build()
-        .expect("a client without files needs nothing that can fail")
+    builder.pool_idle_timeout(Duration::from_secs(5)).build().expect("the options of the HTTP client are valid")
 }
 
-/// Runs reads here, and writes where they can be written. What the backend reads is for its answer's sake, and comes from the leader too.
+/// Handles reads on this replica and writes on the leader. Reads of the backend exchange also go to the leader, because the backend's answer depends
+/// on what it has read.
 pub async fn to_leader(api: &Api, request: Request, next: Next) -> Response {
     let for_leader = request.uri().path() == super::backend::PATH;
     if request.method().is_safe() && !for_leader {
@@ -78,12 +77,12 @@ async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Prob
         if problem.kind() != Kind::NoLeader || is_forwarded || Instant::now() > limit {
             return Err(problem);
         }
-        // Who leads now is seen by trying again.
-        drop(timeout(LOOK_AGAIN, status.changed()).await);
+        // Check again for a leader when the status changes, or after a short pause.
+        drop(timeout(RETRY_PAUSE, status.changed()).await);
     }
 }
 
-/// `Kind::NoLeader` says that nothing was written and another try makes sense.
+/// Tries to handle the request once. `Kind::NoLeader` means that nothing was written, so the request can be repeated.
 async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<Response, Problem> {
     if api.node().is_leading() {
         let request = Request::from_parts(parts.clone(), Body::from(body.clone()));
@@ -104,22 +103,22 @@ async fn forward(api: &Api, leader: &LeaderInfo, parts: &Parts, body: &Bytes) ->
     for hop in ["host", "connection", "content-length", "transfer-encoding", "expect", "keep-alive", "upgrade", "te"] {
         headers.remove(hop);
     }
-    // Judged here already: to the leader this page may have a name that it does not know.
+    // This replica has already checked the origin. The leader might not recognize the page's address.
     headers.remove("origin");
     headers.insert(FORWARDED_HEADER, HeaderValue::from(api.node().node_id()));
     let request = api.0.client.request(parts.method.clone(), url_at(api, leader, path));
     match request.headers(headers).body(body.clone()).send().await {
-        Ok(answer) if answer.headers().contains_key(NOT_APPLIED_HEADER) => Err(Problem::no_leader()),
-        Ok(answer) => pass_back(answer).await,
+        Ok(response) if response.headers().contains_key(NOT_APPLIED_HEADER) => Err(Problem::no_leader()),
+        Ok(response) => pass_back(response).await,
         Err(error) if error.is_connect() || error.is_builder() => Err(Problem::no_leader()),
         Err(error) => {
-            tracing::debug!(leader = leader.node, %error, "No answer from the leader, node {}: {error}", leader.node);
+            tracing::debug!(leader = leader.node, %error, "No response from the leader, node {}: {error}", leader.node);
             Err(Problem::outcome_unknown())
         }
     }
 }
 
-/// A path of the leader's API.
+/// Returns the URL of a path on the leader.
 pub fn url_at(api: &Api, leader: &LeaderInfo, path: &str) -> String {
     format!("{}{path}", api.sources().dialer.url(&leader.api))
 }
@@ -139,7 +138,7 @@ async fn pass_back(answer: reqwest::Response) -> Result<Response, Problem> {
     Ok(response)
 }
 
-/// The body, and the place that it takes while it is held.
+/// Reads the body. For a large body, also returns a permit, which must be held as long as the body is in memory.
 async fn read_body(
     api: &Api,
     headers: &HeaderMap,
@@ -147,32 +146,36 @@ async fn read_body(
 ) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Problem> {
     let declared = headers.get(CONTENT_LENGTH).and_then(|v| v.to_str().ok()).and_then(|v| v.parse::<usize>().ok());
     let (declared, mut chunks) = (declared.unwrap_or(0), body.into_data_stream());
-    // What is declared is not believed: room is made for what has come.
-    let (mut bytes, mut place) = (Vec::new(), None);
+    // Allocate memory only for the bytes received, not for the declared length.
+    let (mut bytes, mut permit) = (Vec::new(), None);
     while let Some(chunk) = chunks.next().await {
-        let chunk = chunk.map_err(|e| Problem::new(Kind::MalformedJson, format!("the body broke off: {e}")))?;
-        // Also before it is there, if it is said to be so large: it waits for no place then.
+        let chunk =
+            chunk.map_err(|e| Problem::new(Kind::MalformedJson, format!("the request body is incomplete: {e}")))?;
+        // The declared length is checked too, so that an oversized body is refused before it waits for a permit.
         if declared.max(bytes.len() + chunk.len()) > BODY_BYTES_MAX {
             drop(timeout(DRAIN_LIMIT, drain(chunks)).await);
-            let detail = format!("a body has at most {BODY_BYTES_MAX} bytes: send less");
+            let detail = format!("the body is larger than {BODY_BYTES_MAX} bytes: send a smaller one");
             return Err(Problem::new(Kind::TooLarge, detail).with("bytes_max", BODY_BYTES_MAX));
         }
-        if place.is_none() && bytes.len() + chunk.len() > SMALL_BODY_BYTES {
-            place = Some(place_for_large_body(api).await?);
+        if permit.is_none() && bytes.len() + chunk.len() > SMALL_BODY_BYTES {
+            permit = Some(acquire_large_body_permit(api).await?);
         }
         bytes.extend_from_slice(&chunk);
     }
-    Ok((bytes.into(), place))
+    Ok((bytes.into(), permit))
 }
 
-/// Waits, and refuses before the whole request's time is over: then it would not be known that nothing was done.
-async fn place_for_large_body(api: &Api) -> Result<OwnedSemaphorePermit, Problem> {
-    let place = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_owned()).await;
-    let full = || Problem::new(Kind::TimeLimit, "too many large bodies are under way: try again, or send less");
-    Ok(place.map_err(|_| full().not_applied())?.expect("the semaphore is never closed"))
+/// Waits for a permit for a large body. Gives up well before the request's own time limit, so that the client still learns that nothing was written.
+async fn acquire_large_body_permit(api: &Api) -> Result<OwnedSemaphorePermit, Problem> {
+    let permit = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_owned()).await;
+    let full = || {
+        Problem::new(Kind::TimeLimit, "too many large request bodies are in progress: try again, or send a smaller one")
+    };
+    Ok(permit.map_err(|_| full().not_applied())?.expect("the semaphore is never closed"))
 }
 
-/// Who still writes when the connection closes sees a reset instead of the answer.
+/// Reads and discards the rest of the body. If the connection were closed while the client was still sending, the client would see a reset instead of
+/// the response.
 async fn drain(mut chunks: axum::body::BodyDataStream) {
     let mut bytes_left = DRAIN_BYTES_MAX;
     while let Some(Ok(chunk)) = chunks.next().await {

@@ -1,4 +1,4 @@
-//! Whether this replica lives, and whether it should get requests. Neither needs a majority to answer.
+//! Liveness and readiness checks. Neither needs a majority of the replicas.
 
 use axum::Json;
 use axum::extract::State;
@@ -10,13 +10,16 @@ use super::Api;
 use super::problems::{Kind, Problem};
 use super::views::cluster::ReadyView;
 
-/// How many entries a replica may be behind and still be ready.
+/// A replica is ready only if at most this many committed entries have not been applied yet.
 const BEHIND_MAX: u64 = 1_000;
 
-/// How much longer than an election a follower may hear nothing, in milliseconds: a failover is no reason to ask another replica.
+/// How long a follower stays ready without hearing from a leader, in milliseconds, in addition to the duration of an election. A follower therefore
+/// stays ready during a normal failover.
 const SILENCE_MS: u64 = 1_000;
 
-/// `GET /livez`: whether this replica lives: 503 when its process must be restarted.
+/// `GET /livez`: checks whether this replica is running.
+///
+/// Returns 503 if its process must be restarted.
 #[utoipa::path(
     get,
     path = "/livez",
@@ -33,7 +36,9 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
     }
 }
 
-/// `GET /readyz`: whether this replica should get requests: 503 with the reasons when it should not.
+/// `GET /readyz`: checks whether this replica is ready for requests.
+///
+/// Returns 503 with the reasons if it is not.
 #[utoipa::path(
     get,
     path = "/readyz",
@@ -41,8 +46,8 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
     tag = "monitoring",
     security(()),
     responses(
-        (status = 200, body = ReadyView, description = "It should."),
-        (status = 503, body = ReadyView, description = "It should not."),
+        (status = 200, body = ReadyView, description = "The replica is ready."),
+        (status = 503, body = ReadyView, description = "The replica is not ready."),
     ),
 )]
 pub async fn readyz(State(api): State<Api>) -> (StatusCode, Json<ReadyView>) {
@@ -54,10 +59,10 @@ pub async fn readyz(State(api): State<Api>) -> (StatusCode, Json<ReadyView>) {
 fn warnings(api: &Api) -> Vec<String> {
     let space = api.node().space();
     let (free, min) = (space.free_bytes.unwrap_or(0) >> 20, space.free_min_bytes >> 20);
-    let low = format!("the disk is nearly full: {free} MB are free and {min} MB are wanted; make room");
-    let aside = matches!(api.node().sideline(), Some(Sideline::Maintenance));
-    let aside = aside.then(|| "this node is in maintenance: it votes, and is not in charge".to_owned());
-    space.is_low().then_some(low).into_iter().chain(aside).collect()
+    let low = format!("the disk is nearly full: {free} MB are free, and {min} MB are needed. Free up space");
+    let in_maintenance = matches!(api.node().sideline(), Some(Sideline::Maintenance));
+    let in_maintenance = in_maintenance.then(|| "this node is in maintenance: it votes, but can't lead".to_owned());
+    space.is_low().then_some(low).into_iter().chain(in_maintenance).collect()
 }
 
 async fn reasons(api: &Api) -> Vec<String> {
@@ -68,25 +73,25 @@ async fn reasons(api: &Api) -> Vec<String> {
     }
     let behind = node.status().committed.unwrap_or(0).saturating_sub(node.applied_index());
     if behind > BEHIND_MAX {
-        reasons.push(format!("{behind} entries are not applied yet"));
+        reasons.push(format!("{behind} committed log entries have not been applied yet"));
     }
     reasons.extend(cut_off(api).await);
     reasons
 }
 
-/// Returns why this replica can't know the present state: it has no leader or no majority. None if it is connected.
+/// Returns the reason if this replica can't know the current state, because it has no leader or no majority. Otherwise, returns None.
 pub(super) async fn cut_off(api: &Api) -> Option<String> {
     let (node, status) = (api.node(), api.node().status());
     if status.leader.is_none() {
-        return Some("no leader is known: are a majority of the replicas up and connected?".to_owned());
+        return Some("no leader is known: check that a majority of the replicas is running and connected".to_owned());
     }
     let lease_ms = 2 * node.options().election_max_ms;
-    // One whose leader died goes on naming it while no majority elects another.
+    // After a leader has failed, followers still report it as the leader until a majority elects another one.
     let silence_ms = node.silence().await.map_or(0, |silence| silence.as_millis() as u64);
     if !node.is_leading() && status.leader.is_some() && silence_ms > lease_ms + SILENCE_MS {
-        return Some(format!("the leader that is known has not been heard for {silence_ms} ms"));
+        return Some(format!("the last known leader has been silent for {silence_ms} ms"));
     }
-    // A leader that was cut off goes on calling itself one.
+    // A leader that has been cut off still considers itself the leader.
     let is_deposed = node.is_leading() && node.quorum_age_ms().is_none_or(|age| age > lease_ms);
-    is_deposed.then(|| "this replica calls itself leader, and no majority answers it".to_owned())
+    is_deposed.then(|| "this replica was the leader, but can no longer reach a majority of the replicas".to_owned())
 }

@@ -1,4 +1,4 @@
-//! What was tried for an order.
+//! The history of an order.
 
 use axum::extract::State;
 
@@ -11,13 +11,13 @@ use super::extract::{Id, Plain, Query};
 use super::problems::{Kind, Problem};
 use super::views::history::HistoryView;
 
-/// `GET /v1/orders/{id}/history`: every attempt and verdict of every pizza made for an order.
+/// `GET /v1/orders/{id}/history`: returns the attempts and inspection results for each pizza of an order.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/history",
     operation_id = "show_order_history",
     tag = "orders",
-    params(("id" = IdText, Path, description = "The client's id for the order."), Plain),
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client."), Plain),
     responses((status = 200, body = HistoryView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
 )]

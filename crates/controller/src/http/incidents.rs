@@ -1,4 +1,4 @@
-//! Questions to people, their answers, and devices that failed too often.
+//! Lists incidents, records people's decisions on them, and lists devices that have failed too often.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -8,27 +8,27 @@ use brigade_kitchen::{Command, Refusal};
 
 use super::Api;
 use super::answer::Answer;
-use super::asker::{Asker, Word};
 use super::extract::{Consistency, Id, Json, Plain, Query};
 use super::problems::{Kind, Problem};
+use super::requester::{Requester, Word};
 use super::views::Items;
 use super::views::incident::{DecisionBody, EscalationView, IncidentView};
 
-/// `?open=true`.
+/// Query parameters, such as `?open=true`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// Only those that wait for an answer, or only those that have one.
+    /// True returns only incidents waiting for a decision, false only decided ones. Default: both.
     #[serde(default)]
     open: Option<bool>,
-    /// How fresh the answer must be.
+    /// Whether the response must be up to date. Default: `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: Consistency,
 }
 
-/// `GET /v1/incidents`: questions to people.
+/// `GET /v1/incidents`: lists incidents, which are questions that people must answer.
 #[utoipa::path(
     get,
     path = "/v1/incidents",
@@ -45,38 +45,42 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     Ok(read.await?.map(|items| Items { items }))
 }
 
-/// `POST /v1/incidents/{id}/decision`: a person's word, on record.
+/// `POST /v1/incidents/{id}/decision`: records a person's decision on an incident.
 #[utoipa::path(
     post,
     path = "/v1/incidents/{id}/decision",
     operation_id = "decide_incident",
     tag = "people",
-    params(("id" = u64, Path, description = "The incident's number.")),
+    params(("id" = u64, Path, description = "Incident number.")),
     request_body = DecisionBody,
     responses((status = 200, body = IncidentView)),
     extensions(("x-problems" = json!([Kind::UnknownIncident, Kind::UnknownDevice]))),
 )]
 pub async fn decide(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Id(id): Id<u64>,
     Json(body): Json<DecisionBody>,
 ) -> Result<Answer<IncidentView>, Problem> {
     let decision = body.decision().ok_or_else(|| {
-        let detail = "on_device, and only on_device, needs a place: {\"device\": …, \"lane\": …}";
+        let detail =
+            "place is required for on_device, and not allowed for other decisions: {\"device\": …, \"lane\": …}";
         Problem::new(Kind::Invalid, detail)
     })?;
     if body.actor.trim().is_empty() || body.reason.trim().is_empty() {
-        return Err(Problem::new(Kind::Invalid, "a decision is on record: name actor and reason"));
+        return Err(Problem::new(
+            Kind::Invalid,
+            "actor and reason must not be empty: they are recorded with the decision",
+        ));
     }
-    let asked = asker.says(&Word { actor: Some(body.actor), reason: Some(body.reason) })?;
+    let asked = requester.audit_context(&Word { actor: Some(body.actor), reason: Some(body.reason) })?;
     let (actor, reason) = (asked.actor.clone(), asked.reason.clone());
     api.write(asked, Command::DecideIncident { incident: id, decision, actor, reason }).await?;
-    let seen = api.look(|kitchen, now| kitchen.incidents().find(|i| i.id == id).map(|i| IncidentView::of(i, now)));
+    let seen = api.read_now(|kitchen, now| kitchen.incidents().find(|i| i.id == id).map(|i| IncidentView::of(i, now)));
     seen.or(|| Refusal::UnknownIncident { incident: id }.into())
 }
 
-/// `GET /v1/escalations`: devices that failed too often.
+/// `GET /v1/escalations`: lists devices that have failed too often.
 #[utoipa::path(
     get,
     path = "/v1/escalations",

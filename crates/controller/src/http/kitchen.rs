@@ -1,4 +1,4 @@
-//! The kitchen as a whole: status, load, drain and hold, and counts.
+//! Shows the kitchen's status, load and statistics, and drains, holds and resumes it.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -8,12 +8,12 @@ use brigade_kitchen::{Command, Kitchen, Millis};
 
 use super::Api;
 use super::answer::Answer;
-use super::asker::{Asker, Word};
 use super::extract::{MaybeJson, Plain, Query, at_most};
 use super::problems::Problem;
+use super::requester::{Requester, Word};
 use super::views::kitchen::{Backlog, KitchenView, StatisticsView};
 
-/// `GET /v1/kitchen`: the kitchen's status, capacity, load, and the rate beside what its line could keep up.
+/// `GET /v1/kitchen`: returns the kitchen's status, capacity, load and production rate.
 #[utoipa::path(
     get,
     path = "/v1/kitchen",
@@ -31,16 +31,18 @@ fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
     (KitchenView::of(&api.sources().cluster.kitchen, kitchen, now), Backlog::of(kitchen, now))
 }
 
-/// Reckoned after the kitchen was released: it sorts all that is queued.
+/// Adds the limit and the rate. They are computed after the lock on the kitchen is released, because the computation sorts all queued pizzas.
 fn with_limit((view, backlog): (KitchenView, Backlog)) -> KitchenView {
     KitchenView { limit: backlog.limit(), rate: backlog.rate(), ..view }
 }
 
 fn show_here(api: &Api) -> Answer<KitchenView> {
-    api.look(|kitchen, now| view(api, kitchen, now)).map(with_limit)
+    api.read_now(|kitchen, now| view(api, kitchen, now)).map(with_limit)
 }
 
-/// `POST /v1/kitchen/drain`: the kitchen finishes what it has, and takes no new orders.
+/// `POST /v1/kitchen/drain`: stops accepting new orders.
+///
+/// The kitchen still finishes the orders that it has already accepted.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/drain",
@@ -51,13 +53,13 @@ fn show_here(api: &Api) -> Answer<KitchenView> {
 )]
 pub async fn drain(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<KitchenView>, Problem> {
-    set_draining(&api, &asker, &said, true).await
+    set_draining(&api, &requester, &said, true).await
 }
 
-/// `POST /v1/kitchen/undrain`: the kitchen takes orders again.
+/// `POST /v1/kitchen/undrain`: accepts new orders again.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/undrain",
@@ -68,37 +70,42 @@ pub async fn drain(
 )]
 pub async fn undrain(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<KitchenView>, Problem> {
-    set_draining(&api, &asker, &said, false).await
+    set_draining(&api, &requester, &said, false).await
 }
 
-async fn set_draining(api: &Api, asker: &Asker, said: &Word, draining: bool) -> Result<Answer<KitchenView>, Problem> {
-    api.write(asker.says(said)?, Command::Drain { draining }).await?;
+async fn set_draining(
+    api: &Api,
+    requester: &Requester,
+    said: &Word,
+    draining: bool,
+) -> Result<Answer<KitchenView>, Problem> {
+    api.write(requester.audit_context(said)?, Command::Drain { draining }).await?;
     Ok(show_here(api))
 }
 
-/// A zone to hold or to resume.
+/// A zone to hold or resume.
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "zone": "line-2", "actor": "ann", "reason": "cleaning" })))]
 pub struct ZoneBody {
-    /// Its name, of at most 48 bytes; empty for the whole kitchen.
+    /// Name of the zone, at most 48 bytes in UTF-8. Empty or missing for the whole kitchen.
     #[serde(default)]
     #[schema(max_length = 48)]
     zone: String,
-    /// Who says so.
+    /// Your name, for the audit log.
     #[serde(default)]
     #[schema(max_length = 100)]
     actor: Option<String>,
-    /// Why.
+    /// Reason for the request, for the audit log.
     #[serde(default)]
     #[schema(max_length = 200)]
     reason: Option<String>,
 }
 
-/// `POST /v1/kitchen/hold`: a zone stands still, or the whole kitchen.
+/// `POST /v1/kitchen/hold`: stops all devices in a zone, or in the whole kitchen.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/hold",
@@ -109,13 +116,13 @@ pub struct ZoneBody {
 )]
 pub async fn hold(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     MaybeJson(body): MaybeJson<ZoneBody>,
 ) -> Result<Answer<KitchenView>, Problem> {
-    set_held(&api, &asker, body, true).await
+    set_held(&api, &requester, body, true).await
 }
 
-/// `POST /v1/kitchen/resume`: a zone goes on, or the whole kitchen.
+/// `POST /v1/kitchen/resume`: lets the devices in a zone, or in the whole kitchen, continue after a hold.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/resume",
@@ -126,22 +133,27 @@ pub async fn hold(
 )]
 pub async fn resume(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     MaybeJson(body): MaybeJson<ZoneBody>,
 ) -> Result<Answer<KitchenView>, Problem> {
-    set_held(&api, &asker, body, false).await
+    set_held(&api, &requester, body, false).await
 }
 
-async fn set_held(api: &Api, asker: &Asker, body: ZoneBody, held: bool) -> Result<Answer<KitchenView>, Problem> {
+async fn set_held(
+    api: &Api,
+    requester: &Requester,
+    body: ZoneBody,
+    held: bool,
+) -> Result<Answer<KitchenView>, Problem> {
     let said = Word { actor: body.actor, reason: body.reason };
-    let asked = asker.says(&said)?;
+    let asked = requester.audit_context(&said)?;
     let zone = at_most("zone", body.zone, 48)?;
     let actor = asked.signature();
     api.write(asked, Command::HoldZone { zone, held, actor }).await?;
     Ok(show_here(api))
 }
 
-/// `GET /v1/statistics`: counts since the kitchen was founded.
+/// `GET /v1/statistics`: returns totals since the kitchen was set up.
 #[utoipa::path(
     get,
     path = "/v1/statistics",

@@ -1,4 +1,5 @@
-//! Pages of orders over state and archive, by number: an order keeps its number when it ends, so that no page skips or repeats it.
+//! Lists orders in pages, from the state and the archive. Pages are sorted by order number. An order keeps its number when it is closed, so pages
+//! neither skip nor repeat orders.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -17,49 +18,50 @@ use super::problems::{Kind, Problem};
 use super::views::order::{OrderPage, OrderView, StatusFilter};
 use super::views::words::StatusFilterWord;
 
-/// The largest page.
+/// Maximum number of orders per page.
 const PAGE_MAX: usize = 500;
-/// How many archived orders one request looks at, matching or not: a page may be short and have a next one.
-const LOOKED_AT_MAX: usize = 2_000;
+/// Maximum number of archived orders that one request reads, whether they match or not. A page may therefore be short even if more pages
+/// follow.
+const SCANNED_MAX: usize = 2_000;
 
-/// `?status=open&limit=50&cursor=…&order=newest`.
+/// Query parameters, such as `?status=open&limit=50&cursor=…&order=newest`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// Which orders: all of them, if it is missing.
+    /// Return only orders with this status. Default: all orders.
     #[serde(default)]
     #[param(value_type = Option<StatusFilterWord>, inline)]
     status: Option<String>,
-    /// How many; 50 if it is missing.
+    /// Maximum number of orders to return. Default: 50.
     #[serde(default)]
     #[param(minimum = 1, maximum = 500)]
     limit: Option<usize>,
-    /// Where the last page ended: its `next`.
+    /// Value of `next` from the previous page. Default: return the first page.
     #[serde(default)]
     cursor: Option<u64>,
-    /// Which of them come first.
+    /// Sort order. Default: newest first.
     #[serde(default)]
     #[param(inline)]
     order: Direction,
-    /// How fresh the page must be.
+    /// Whether the response must be up to date. Default: `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: Consistency,
 }
 
-/// Which way a list goes.
+/// Sort order of a list.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 enum Direction {
-    /// The latest order first.
+    /// Newest order first.
     #[default]
     Newest,
-    /// The first order first.
+    /// Oldest order first.
     Oldest,
 }
 
-/// What a page is asked for.
+/// Parsed query parameters.
 #[derive(Clone, Copy)]
 struct Page {
     filter: StatusFilter,
@@ -68,15 +70,15 @@ struct Page {
     direction: Direction,
 }
 
-/// Orders by number, and how far the archive was looked at.
+/// Matching orders by number, and the order number up to which the archive has been read. `scanned_upto` is None if the whole archive has been read.
 struct Found {
     orders: BTreeMap<u64, OrderView>,
-    looked_upto: Option<u64>,
+    scanned_upto: Option<u64>,
 }
 
-/// `GET /v1/orders`: a page of orders, open and ended.
+/// `GET /v1/orders`: lists open and closed orders, one page at a time.
 ///
-/// A page may be short and have a next one: go on while `next` is there.
+/// A page may have fewer orders than `limit`, or none, even if more orders follow. Continue until `next` is null.
 #[utoipa::path(
     get,
     path = "/v1/orders",
@@ -91,22 +93,22 @@ pub async fn list(State(api): State<Api>, Query(query): Query<ListQuery>) -> Res
     let filter = filter.map_err(|e| Problem::new(Kind::BadQuery, e))?;
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
     let page = Page { filter, limit, cursor: query.cursor, direction: query.order };
-    // Open ones first: what ends in between is found in both, and never in neither.
+    // Read the open orders first. An order that is closed in the meantime is then found twice instead of being missed.
     let open = api.read(query.consistency, |kitchen, now| page.open(kitchen, now)).await?;
     if filter.is_open_only() {
-        return Ok(open.map(|orders| page.cut(Found { orders, looked_upto: None })));
+        return Ok(open.map(|orders| page.build_page(Found { orders, scanned_upto: None })));
     }
     api.wait_until_written(open.index).await?;
     let reader = api.clone();
-    let ended = tokio::task::spawn_blocking(move || page.ended(&reader)).await.map_err(Problem::storage)??;
+    let closed = tokio::task::spawn_blocking(move || page.closed(&reader)).await.map_err(Problem::storage)??;
     Ok(open.map(|mut orders| {
-        orders.extend(ended.orders);
-        page.cut(Found { orders, looked_upto: ended.looked_upto })
+        orders.extend(closed.orders);
+        page.build_page(Found { orders, scanned_upto: closed.scanned_upto })
     }))
 }
 
 impl Page {
-    fn is_behind_cursor(&self, number: u64) -> bool {
+    fn is_after_cursor(&self, number: u64) -> bool {
         match self.direction {
             Direction::Newest => self.cursor.is_none_or(|cursor| number < cursor),
             Direction::Oldest => self.cursor.is_none_or(|cursor| number > cursor),
@@ -116,7 +118,7 @@ impl Page {
     fn open(&self, kitchen: &Kitchen, now: Millis) -> BTreeMap<u64, OrderView> {
         let mut orders: Vec<_> = kitchen
             .orders()
-            .filter(|o| self.filter.matches(o.status) && self.is_behind_cursor(o.number))
+            .filter(|o| self.filter.matches(o.status) && self.is_after_cursor(o.number))
             .map(|o| (o.number, o))
             .collect();
         orders.sort_unstable_by_key(|(number, _)| *number);
@@ -127,22 +129,22 @@ impl Page {
         orders.into_iter().map(|(number, order)| (number, OrderView::open(order, kitchen, now))).collect()
     }
 
-    fn ended(&self, api: &Api) -> Result<Found, Problem> {
-        let mut found = Found { orders: BTreeMap::new(), looked_upto: None };
+    fn closed(&self, api: &Api) -> Result<Found, Problem> {
+        let mut found = Found { orders: BTreeMap::new(), scanned_upto: None };
         let mut key = self.first_key();
-        for _ in 0..LOOKED_AT_MAX / self.limit.max(100) {
+        for _ in 0..SCANNED_MAX / self.limit.max(100) {
             let rows = self.rows(api, &key)?;
             let Some(last) = rows.last().map(|(key, _)| key.clone()) else {
-                found.looked_upto = None;
+                found.scanned_upto = None;
                 return Ok(found);
             };
             for (key, value) in rows {
                 let Some(number) = number_of(&key) else {
-                    // Behind the last number: the archive is at its end.
-                    found.looked_upto = None;
+                    // This key is after the last order number, so no archived orders follow.
+                    found.scanned_upto = None;
                     return Ok(found);
                 };
-                found.looked_upto = Some(number);
+                found.scanned_upto = Some(number);
                 found.add(api, number, &value, self.filter)?;
                 if found.orders.len() > self.limit {
                     return Ok(found);
@@ -153,7 +155,7 @@ impl Page {
         Ok(found)
     }
 
-    /// Pages go on strictly behind this key.
+    /// Returns the archive key to start from. The row with this key is not included.
     fn first_key(&self) -> Vec<u8> {
         match (self.direction, self.cursor) {
             (_, Some(cursor)) => archive_number_key(cursor),
@@ -171,7 +173,7 @@ impl Page {
         rows.map_err(Problem::storage)
     }
 
-    fn cut(&self, found: Found) -> OrderPage {
+    fn build_page(&self, found: Found) -> OrderPage {
         let mut items: Vec<OrderView> = found.orders.into_values().collect();
         if self.direction == Direction::Newest {
             items.reverse();
@@ -179,8 +181,8 @@ impl Page {
         let more = items.len() > self.limit;
         items.truncate(self.limit);
         let last = items.last().map(|o| o.number);
-        // Not more than the archive was looked at, or orders behind that would be skipped.
-        let next = if more { last } else { found.looked_upto };
+        // The cursor must not go beyond the part of the archive that has been read, or orders would be skipped.
+        let next = if more { last } else { found.scanned_upto };
         OrderPage { items, next: next.map(|number| number.to_string()) }
     }
 }
@@ -188,8 +190,9 @@ impl Page {
 impl Found {
     fn add(&mut self, api: &Api, number: u64, id: &[u8], filter: StatusFilter) -> Result<(), Problem> {
         let id = std::str::from_utf8(id).ok().and_then(|id| id.parse::<OrderId>().ok());
-        let id = id.ok_or_else(|| Problem::storage(format!("the archive's number {number} leads to no id")))?;
-        // One that was given back to the backend and came again has another number by now.
+        let id =
+            id.ok_or_else(|| Problem::storage(format!("the archive has an invalid order ID for number {number}")))?;
+        // An order that was returned to the backend and assigned again has a new number. Its old number is skipped here.
         let is_it = |a: &ArchivedOrder| a.order.number == number && filter.matches(a.order.status);
         if let Some(archived) = api.archived(&id)?.filter(is_it) {
             self.orders.insert(number, OrderView::archived(&archived));

@@ -1,6 +1,7 @@
-//! What happened in this kitchen, as lines that can be searched: those that the main backend collects from all its kitchens.
+//! Searches the kitchen's event log. The main backend collects the same lines from all its kitchens.
 //!
-//! They are read from the ring of events in the database: the latest 50,000 log indices of this replica. Nothing here needs a majority.
+//! The lines come from the ring buffer of events in the database, which covers the last 50,000 log indexes of this replica. Reading them also works
+//! without a majority of the replicas.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -19,36 +20,36 @@ use super::extract::Query;
 use super::problems::{Kind, Problem};
 use super::views::log::{LogPage, LogView};
 
-/// The most lines in a page; a page holds all lines of its last log index, and so may have a few more.
+/// Maximum number of lines per page. A page always includes all lines of its last log index, so it can contain a few more.
 const PAGE_MAX: usize = 1_000;
-/// How many entries one request looks at, matching or not: a page may be short and have a next one.
-const LOOKED_AT_MAX: usize = 10_000;
+/// Maximum number of log entries that one request reads, whether they match or not. A page may therefore be short even if more pages follow.
+const SCANNED_MAX: usize = 10_000;
 
-/// `?order=table-7&device=robot1&event=device_changed&after=INDEX&limit=100`.
+/// Query parameters, such as `?order=table-7&device=robot1&event=device_changed&after=INDEX&limit=100`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct LogQuery {
-    /// Only about this order.
+    /// Return only events about this order.
     #[serde(default)]
     order: Option<Id>,
-    /// Only about this device.
+    /// Return only events about this device.
     #[serde(default)]
     device: Option<Id>,
-    /// Only this event: order_accepted, device_changed, …
+    /// Return only this kind of event, such as `order_accepted` or `device_changed`.
     #[serde(default)]
     event: Option<String>,
-    /// Only behind this log index: the last page's `next`. From the oldest line that is kept, if it is missing or no longer kept.
+    /// Value of `next` from the previous page. Default: start with the oldest line that is still stored.
     #[serde(default)]
     after: Option<u64>,
-    /// How many lines; 100 if it is missing.
+    /// Maximum number of lines to return. Default: 100. A page can have a few more, because it includes all lines of its last log entry.
     #[serde(default)]
     #[param(minimum = 1, maximum = 1_000)]
     limit: Option<usize>,
 }
 
 impl LogQuery {
-    fn wants(&self, line: &LogLine) -> bool {
+    fn matches(&self, line: &LogLine) -> bool {
         let is = |wanted: &Option<Id>, of: &Option<String>| {
             wanted.as_ref().is_none_or(|wanted| of.as_deref() == Some(wanted.as_str()))
         };
@@ -58,9 +59,10 @@ impl LogQuery {
     }
 }
 
-/// `GET /v1/logs`: what happened, oldest first, by order, device and event.
+/// `GET /v1/logs`: searches the event log by order, device and kind of event, oldest lines first.
 ///
-/// Lines are kept for the latest 50,000 log indices of the replica that answers. A page may be short and have a next one: go on while `next` is there.
+/// Each replica stores the lines of the last 50,000 log indexes. A page can be short or empty even if more lines follow. Continue until `next` is
+/// null.
 #[utoipa::path(
     get,
     path = "/v1/logs",
@@ -79,14 +81,14 @@ pub async fn list(State(api): State<Api>, Query(query): Query<LogQuery>) -> Resu
 
 fn page(node: &RaftNode, query: &LogQuery, limit: usize) -> Result<LogPage, EventsError> {
     let (mut items, mut after) = (Vec::new(), query.after.unwrap_or(0));
-    for _ in 0..LOOKED_AT_MAX / PAGE_MAX {
+    for _ in 0..SCANNED_MAX / PAGE_MAX {
         let entries = match node.events_after(after, PAGE_MAX) {
             Err(EventsError::Gone { floor }) => node.events_after(floor, PAGE_MAX)?,
             other => other?,
         };
         for entry in &entries {
             after = entry.index;
-            items.extend(lines_of(entry).into_iter().filter(|line| query.wants(line)).map(LogView::of));
+            items.extend(lines_of(entry).into_iter().filter(|line| query.matches(line)).map(LogView::of));
             if items.len() >= limit {
                 return Ok(LogPage { items, next: Some(after) });
             }

@@ -1,4 +1,5 @@
-//! `GET /metrics`: Prometheus' text form, made from the state when it is asked for. Counters of the process come from the recorder.
+//! Metrics in Prometheus' text format. Most of them are computed from the kitchen's state for each request. Counters that belong to the process come
+//! from its metrics recorder.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -12,7 +13,7 @@ use brigade_kitchen::Kitchen;
 use super::Api;
 use super::views::cluster::ClusterView;
 
-/// `GET /metrics`: what monitoring reads, in Prometheus' text form.
+/// `GET /metrics`: returns metrics in Prometheus' text format.
 #[utoipa::path(
     get,
     path = "/metrics",
@@ -30,14 +31,14 @@ pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], page.0)
 }
 
-/// The text as it grows.
+/// The response text while it is being built.
 #[derive(Default)]
 struct Page(String);
 
 impl Page {
-    /// One metric with its samples: label pairs and value.
+    /// Adds a metric with its samples, which are pairs of labels and a value.
     fn add(&mut self, name: &str, kind: &str, help: &str, samples: impl IntoIterator<Item = (String, u64)>) {
-        // Writing to a String does not fail.
+        // Writing to a String can't fail.
         let _ = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} {kind}");
         for (labels, value) in samples {
             let _ = writeln!(self.0, "{name}{labels} {value}");
@@ -52,7 +53,7 @@ impl Page {
         self.add(name, "gauge", help, [(String::new(), value)]);
     }
 
-    /// A span, kept in milliseconds and shown in Prometheus' base unit.
+    /// Adds a duration in seconds, Prometheus' base unit, from a value in milliseconds.
     fn seconds(&mut self, name: &str, help: &str, ms: u64) {
         let _ = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} gauge\n{name} {}.{:03}", ms / 1_000, ms % 1_000);
     }
@@ -61,78 +62,129 @@ impl Page {
         let meta = kitchen.meta();
         let ends = ["ready", "cancelled", "failed", "returned"].into_iter().zip(meta.ended);
         let ends = ends.map(|(end, count)| (labels(&[("status", end)]), count));
-        self.add("brigade_orders_total", "counter", "Orders that ended, by end.", ends);
-        self.gauge("brigade_orders_open", "Orders that are open.", kitchen.orders().count() as u64);
+        self.add("brigade_orders_total", "counter", "Closed orders, by final status.", ends);
+        self.gauge("brigade_orders_open", "Open orders.", kitchen.orders().count() as u64);
         self.gauge("brigade_pizzas_open", "Pizzas not yet packed.", meta.open_pizzas.into());
         self.add("brigade_pizzas", "gauge", "Pizzas of open orders, by state.", by_state(kitchen));
         self.counter("brigade_pizzas_packed_total", "Pizzas packed.", meta.packed);
-        self.counter("brigade_pizzas_discarded_total", "Pizzas that were thrown away.", meta.discarded);
+        self.counter("brigade_pizzas_discarded_total", "Pizzas discarded.", meta.discarded);
         let promises = ["kept", "broken"].into_iter().zip(meta.promises);
         let promises = promises.map(|(word, count)| (labels(&[("promise", word)]), count));
         self.add(
             "brigade_promises_total",
             "counter",
-            "Ready orders, by whether they were ready when promised.",
+            "Ready orders, by whether they were ready by the promised time.",
             promises,
         );
         let menu = kitchen.recipes().collect();
         let limit = brigade_kitchen::limit::steady_rate(&menu, kitchen.line()).map_or(0, |r| r.milli_per_hour / 1_000);
         self.gauge(
             "brigade_pizzas_per_hour",
-            "What is made, by the last few pizzas.",
+            "Current production rate, measured over the last few pizzas.",
             kitchen.present_rate(meta.now) / 1_000,
         );
-        self.gauge("brigade_pizzas_per_hour_limit", "What the line can keep up with this menu.", limit);
+        self.gauge("brigade_pizzas_per_hour_limit", "Production rate that the line can sustain with this menu.", limit);
         self.add("brigade_devices", "gauge", "Devices, by kind and state.", by_kind(kitchen));
         let capacity = capacity(kitchen);
-        self.add("brigade_capacity_up", "gauge", "Executors that can work, by stage.", capacity.clone().map(|c| c.0));
-        self.add("brigade_capacity", "gauge", "Executors that belong to the kitchen.", capacity.map(|c| c.1));
-        self.counter("brigade_incidents_total", "Questions raised to people.", meta.incidents);
+        self.add(
+            "brigade_capacity_up",
+            "gauge",
+            "Available devices, oven slots and camera views, by stage.",
+            capacity.clone().map(|c| c.0),
+        );
+        self.add(
+            "brigade_capacity",
+            "gauge",
+            "Total devices, oven slots and camera views, by stage.",
+            capacity.map(|c| c.1),
+        );
+        self.counter("brigade_incidents_total", "Incidents raised.", meta.incidents);
         let open = kitchen.incidents().filter(|i| i.answer.is_none()).count();
-        self.gauge("brigade_incidents_open", "Questions that wait for a person.", open as u64);
-        self.gauge("brigade_instructions_open", "Instructions not yet reported on.", kitchen.outbox().count() as u64);
-        self.gauge("brigade_feed_waiting", "Outcomes not acknowledged by the backend.", kitchen.feed().count() as u64);
+        self.gauge("brigade_incidents_open", "Incidents waiting for a person's decision.", open as u64);
+        self.gauge(
+            "brigade_instructions_open",
+            "Instructions that devices have not reported on yet.",
+            kitchen.outbox().count() as u64,
+        );
+        self.gauge(
+            "brigade_feed_waiting",
+            "Outcomes that the backend has not acknowledged yet.",
+            kitchen.feed().count() as u64,
+        );
         let dropped = meta.backend.dropped;
-        self.counter("brigade_feed_dropped_total", "Outcomes not kept for the backend, as too many waited.", dropped);
-        self.gauge("brigade_draining", "1 if the kitchen takes no new orders.", meta.draining.into());
-        self.gauge("brigade_epoch", "The epoch in charge.", kitchen.epoch().0);
+        self.counter(
+            "brigade_feed_dropped_total",
+            "Status changes and escalations dropped because too many were waiting for the backend.",
+            dropped,
+        );
+        self.gauge("brigade_draining", "1 if the kitchen accepts no new orders.", meta.draining.into());
+        self.gauge("brigade_epoch", "Current epoch.", kitchen.epoch().0);
     }
 
     fn add_cluster(&mut self, cluster: &ClusterView, leads: bool) {
         let info = labels(&[("version", &cluster.version), ("kitchen", &cluster.kitchen)]);
-        self.add("brigade_info", "gauge", "Which program serves which kitchen.", [(info, 1)]);
-        self.gauge("brigade_raft_applied_index", "The last entry applied here.", cluster.log.applied);
-        self.gauge("brigade_raft_committed_index", "The last entry committed.", cluster.log.committed.unwrap_or(0));
-        self.gauge("brigade_raft_last_log_index", "The last entry in the log here.", cluster.log.last.unwrap_or(0));
-        self.gauge("brigade_raft_snapshot_index", "The last entry in a snapshot.", cluster.log.snapshot.unwrap_or(0));
-        self.gauge("brigade_raft_term", "Raft's term.", cluster.term);
-        self.gauge("brigade_raft_is_leader", "1 if this replica leads, as far as it knows.", leads.into());
+        self.add("brigade_info", "gauge", "Program version and kitchen, as labels.", [(info, 1)]);
+        self.gauge(
+            "brigade_raft_applied_index",
+            "Index of the last entry that this replica has applied.",
+            cluster.log.applied,
+        );
+        self.gauge(
+            "brigade_raft_committed_index",
+            "Index of the last committed entry.",
+            cluster.log.committed.unwrap_or(0),
+        );
+        self.gauge(
+            "brigade_raft_last_log_index",
+            "Index of the last entry in this replica's log.",
+            cluster.log.last.unwrap_or(0),
+        );
+        self.gauge(
+            "brigade_raft_snapshot_index",
+            "Index of the last entry in this replica's snapshot.",
+            cluster.log.snapshot.unwrap_or(0),
+        );
+        self.gauge("brigade_raft_term", "Current Raft term.", cluster.term);
+        self.gauge("brigade_raft_is_leader", "1 if this replica considers itself the leader.", leads.into());
         self.gauge("brigade_raft_has_leader", "1 if a leader is known.", cluster.leader.is_some().into());
         let lags = cluster.members.iter().filter_map(|m| Some((labels(&[("node", &m.node.to_string())]), m.lag?)));
-        self.add("brigade_raft_lag_entries", "gauge", "Entries that a member has yet to store.", lags);
+        self.add("brigade_raft_lag_entries", "gauge", "Log entries that the member has not stored yet.", lags);
         if let Some(age) = cluster.quorum_age_ms {
-            self.seconds("brigade_raft_quorum_age_seconds", "Since a majority acknowledged.", age);
+            self.seconds(
+                "brigade_raft_quorum_age_seconds",
+                "Time since a majority last acknowledged this leader.",
+                age,
+            );
         }
         let storage = &cluster.storage;
-        self.gauge("brigade_storage_low", "1 if new orders are refused for want of room here.", storage.low.into());
-        self.gauge("brigade_storage_free_bytes", "Room on the disk here.", storage.free_bytes.unwrap_or(0));
+        self.gauge("brigade_storage_low", "1 if this replica's disk is too full for new orders.", storage.low.into());
+        self.gauge("brigade_storage_free_bytes", "Free space on this replica's disk.", storage.free_bytes.unwrap_or(0));
         let tenure = &cluster.tenure;
-        self.gauge("brigade_in_charge", "1 if this replica gives the instructions.", tenure.in_charge.into());
-        self.counter("brigade_tenures_total", "Tenures begun by this process.", tenure.tenures);
+        self.gauge("brigade_in_charge", "1 if this replica is in charge of the devices.", tenure.in_charge.into());
+        self.counter("brigade_tenures_total", "Tenures started by this process.", tenure.tenures);
         let published = tenure.instructions_published;
         self.counter(
             "brigade_instructions_published_total",
-            "Instructions published, repetitions included.",
+            "Instructions published, including repetitions.",
             published,
         );
-        self.counter("brigade_leases_answered_total", "Start leases answered.", tenure.leases_answered);
-        self.counter("brigade_payloads_refused_total", "Payloads refused.", tenure.payloads_refused);
+        self.counter(
+            "brigade_leases_answered_total",
+            "Start leases sent in response to heartbeats.",
+            tenure.leases_answered,
+        );
+        self.counter("brigade_payloads_refused_total", "Invalid MQTT payloads refused.", tenure.payloads_refused);
         let brokers = tenure.brokers.iter().map(|b| (labels(&[("broker", &b.url)]), b.connected.into()));
-        self.add("brigade_broker_connected", "gauge", "1 if connected and subscribed.", brokers);
+        self.add(
+            "brigade_broker_connected",
+            "gauge",
+            "1 if this replica is connected to the broker and subscribed.",
+            brokers,
+        );
     }
 }
 
-/// Every state of a pizza has a sample, so that a graph shows zeros and not gaps.
+/// Counts pizzas by state. Every state has a sample, so that graphs show zeros instead of gaps.
 fn by_state(kitchen: &Kitchen) -> Vec<(String, u64)> {
     let mut counts: BTreeMap<_, u64> = brigade_kitchen::PizzaState::ALL.into_iter().map(|s| (s, 0)).collect();
     for pizza in kitchen.pizzas() {

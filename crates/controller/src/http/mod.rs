@@ -1,12 +1,12 @@
-//! The HTTP API of a replica: what clients, operators, the backend and monitoring see. JSON; errors are RFC 9457 problems.
+//! The HTTP API of a replica, for clients, operators, the backend and monitoring. Bodies are JSON, and errors are RFC 9457 problem
+//! documents.
 //!
-//! It reads the kitchen and proposes commands; it decides nothing about pizzas and never speaks to a device. Writes on a follower
-//! go to the leader (`forward`), reads are linearizable unless asked otherwise (`answer`). What is on the wire is in `views`, never
-//! the kitchen's own rows. `node.rs` starts it with `Api::router` and `serve`.
+//! The API reads the kitchen's state and proposes commands. It makes no decisions about pizzas and never communicates with devices. A follower
+//! forwards writes to the leader (`forward`). Reads are linearizable by default (`answer`). The types in `views` define the JSON. The kitchen's
+//! internal types are never serialized. `node.rs` starts the API with `Api::router` and `serve`.
 
 pub mod access;
 mod answer;
-mod asker;
 mod audit;
 mod backend;
 mod backup;
@@ -28,7 +28,6 @@ mod kitchen;
 mod list;
 mod logs;
 mod metrics;
-mod moment;
 mod orders;
 mod origin;
 mod page;
@@ -37,6 +36,8 @@ pub mod problems;
 mod quotes;
 mod recent;
 mod recipes;
+mod requester;
+mod timestamp;
 mod tokens;
 pub mod views;
 
@@ -50,7 +51,7 @@ use utoipa::OpenApi;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::leader::{self, backend_sync::Terms};
+use crate::leader::{self, backend_sync::ChangeLimits};
 use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
@@ -58,7 +59,7 @@ use problems::{Kind, Problem};
 
 pub use brigade_web::{Limits, serve, serve_with};
 
-/// Who is at the other end: names for people.
+/// The kitchen's name and the program's version, which the API returns.
 #[derive(Clone, Debug)]
 pub struct ClusterInfo {
     /// The kitchen's name.
@@ -67,78 +68,77 @@ pub struct ClusterInfo {
     pub version: String,
 }
 
-/// Further metrics in Prometheus' text form, appended to ours.
+/// Renders additional metrics in Prometheus' text format, which are appended to those of the API.
 pub type MoreMetrics = Arc<dyn Fn() -> String + Send + Sync>;
 
-/// What the API shows and steers.
+/// Everything that the API reads from or acts on.
 #[derive(Clone)]
 pub struct Sources {
-    /// The replica.
     pub node: RaftNode,
-    /// Asks the tenure to hand over.
-    pub wish: mpsc::Sender<leader::Wish>,
-    /// Its standing towards being in charge.
+    /// Sends requests for a leadership transfer to the leader task.
+    pub wish: mpsc::Sender<leader::HandOverRequest>,
+    /// Whether this replica is in charge, and its epoch, brokers and counters.
     pub leader: watch::Receiver<leader::Status>,
-    /// Names for people.
     pub cluster: ClusterInfo,
-    /// How the API of another replica is reached.
+    /// Connects to the APIs of other replicas.
     pub dialer: Dialer,
-    /// Who may ask.
+    /// Whether tokens are required, and the rate limits.
     pub access: access::Options,
-    /// Limits on what a polling backend may decide. None: the kitchen is not polled and refuses the exchange.
-    pub polled: Option<Terms>,
-    /// What the program's recorder has gathered.
+    /// Limits on the changes that the backend may make in poll mode. None: the kitchen is not in poll mode, so it refuses the exchange.
+    pub polled: Option<ChangeLimits>,
+    /// Metrics of this process, from its recorder.
     pub more_metrics: Option<MoreMetrics>,
-    /// Ends event streams.
+    /// Ends event streams when the process is stopping.
     pub stop: CancellationToken,
 }
 
-/// The API of one replica. Clones share it.
+/// The API of one replica. Clones share their state.
 #[derive(Clone)]
 pub struct Api(Arc<Inner>);
 
 struct Inner {
     sources: Sources,
-    /// `/openapi.json`, once somebody has asked for it.
+    /// The body of `/openapi.json`, which is built on the first request.
     description: OnceLock<Bytes>,
-    /// For forwarding to the leader.
+    /// HTTP client for requests to the leader.
     client: reqwest::Client,
-    /// How often callers may ask.
+    /// Rate limits for callers.
     limits: access::Limits,
-    /// Which uses of tokens are noted.
-    told: access::Told,
-    /// For bodies that are not small.
+    /// Token uses that this replica has already recorded.
+    recorded_uses: access::RecordedUses,
+    /// Permits for request bodies above 64 KiB.
     large_bodies: Arc<Semaphore>,
-    /// What those who follow the events are told.
+    /// The latest events, shared by all streams and polls.
     recent: recent::Recent,
-    /// Copies of the kitchen that are being taken.
+    /// Permits for backups.
     backups: Arc<Semaphore>,
-    /// Open event streams: each holds a connection for as long as it likes.
+    /// Permits for event streams. A stream can stay open indefinitely.
     streams: Arc<Semaphore>,
 }
 
-/// How many event streams one replica serves at once: screens, scripts, and all of them again after another replica died. One costs about
-/// 18 KiB (docs/api.md has the figures).
+/// Maximum number of open event streams per replica. This is enough for screens and scripts, even if the number of streams doubles because another
+/// replica has failed. A stream uses about 18 KiB of memory (figures in docs/orders/api.md).
 const STREAMS_MAX: usize = 2_048;
 
-/// How many connections the API of a replica has open at once: all streams, and as many callers again. More wait to be accepted.
+/// Maximum number of open connections to the API of one replica. This is enough for all event streams and the same number of other
+/// connections. Further connections wait to be accepted.
 pub const CONNECTIONS_MAX: usize = 4_096;
 
 impl Api {
-    /// All routes.
+    /// Builds the router with all routes.
     pub fn router(sources: Sources) -> Router {
         let (router, _) = routes().split_for_parts();
         let client = forward::client(&sources.dialer);
-        let (limits, told) = (access::Limits::new(&sources.access), access::Told::default());
+        let (limits, recorded_uses) = (access::Limits::new(&sources.access), access::RecordedUses::default());
         let streams = Arc::new(Semaphore::new(STREAMS_MAX));
-        let backups = Arc::new(Semaphore::new(backup::AT_ONCE));
+        let backups = Arc::new(Semaphore::new(backup::BACKUPS_MAX));
         let large_bodies = Arc::new(Semaphore::new(forward::LARGE_BODIES_MAX));
         let api = Self(Arc::new(Inner {
             sources,
             description: OnceLock::new(),
             client,
             limits,
-            told,
+            recorded_uses,
             large_bodies,
             backups,
             recent: recent::Recent::default(),
@@ -151,7 +151,7 @@ impl Api {
             .with_state(api)
     }
 
-    /// The description of this API. To make it takes megabytes for a moment, which a replica that nobody asks need not have.
+    /// Returns the OpenAPI description. Building it temporarily takes several megabytes of memory, so this is done only on the first request.
     fn description(&self) -> Bytes {
         self.0.description.get_or_init(|| describe::text(routes().split_for_parts().1)).clone()
     }
@@ -165,7 +165,7 @@ impl Api {
     }
 }
 
-/// Every route, with its description.
+/// Returns all routes with their descriptions.
 fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::with_openapi(describe::Description::openapi())
         .merge(order_routes())
@@ -247,5 +247,5 @@ async fn unknown_route() -> Problem {
 }
 
 async fn method_not_allowed() -> Problem {
-    Problem::new(Kind::MethodNotAllowed, "the header allow names the methods of this path")
+    Problem::new(Kind::MethodNotAllowed, "the allow header lists the methods that this path supports")
 }

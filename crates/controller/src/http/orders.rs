@@ -1,4 +1,4 @@
-//! Orders: placing, showing, cancelling, collecting. `list` has the pages, `history` what was tried.
+//! Places, shows, cancels and collects orders. `list` lists orders, and `history` shows the history of one order.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -13,51 +13,51 @@ use brigade_protocol::Id as IdText;
 
 use super::Api;
 use super::answer::Answer;
-use super::asker::{Asker, Word};
 use super::extract::{Consistency, Id, Json, MaybeJson, Plain, Query, key_of};
 use super::problems::{Kind, Problem};
+use super::requester::{Requester, Word};
 use super::views::order::OrderView;
 
-/// An order as its client states it; its id is in the path or in the key.
+/// A new order. Its ID is in the path or in the `Idempotency-Key` header.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
 pub struct NewOrderBody {
-    /// One recipe for each pizza: as many as the settings' `pizzas_per_order_max` allows.
+    /// Recipe IDs, one for each pizza. The setting `pizzas_per_order_max` limits their number.
     #[schema(value_type = Vec<IdText>, min_items = 1, max_items = 1_000)]
     pub(super) items: Vec<RecipeId>,
-    /// Higher goes first.
+    /// Priority of the order. Orders with a higher number are made first.
     #[serde(default)]
     #[schema(minimum = -128, maximum = 127)]
     pub(super) priority: i8,
-    /// Ready within so many milliseconds; the site's promise if it is missing.
+    /// Time within which the kitchen promises to complete the order, in milliseconds. Default: the setting `promise_ms`.
     #[serde(default)]
     #[schema(value_type = Option<u64>, maximum = 86_400_000)]
     pub(super) promise_ms: Option<Millis>,
 }
 
-/// `PUT /v1/orders/{id}`: an order is placed, under its client's id.
+/// `PUT /v1/orders/{id}`: places an order with an ID that the client chooses.
 ///
-/// 201 the first time, 200 when the same is asked again: safe to repeat.
+/// Returns 201 if the order is new, and 200 if the same order was placed before. It is therefore safe to retry.
 #[utoipa::path(
     put,
     path = "/v1/orders/{id}",
     operation_id = "place_order",
     tag = "orders",
-    params(("id" = IdText, Path, description = "The client's id for the order.")),
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
     request_body = NewOrderBody,
     responses(
         (
             status = 201,
             body = OrderView,
-            description = "It is accepted.",
-            headers(("location" = String, description = "Where the order is.")),
+            description = "The order was accepted.",
+            headers(("location" = String, description = "Path of the order.")),
         ),
         (
             status = 200,
             body = OrderView,
-            description = "The same was accepted before.",
-            headers(("location" = String, description = "Where the order is.")),
+            description = "The order already exists.",
+            headers(("location" = String, description = "Path of the order.")),
         ),
     ),
     extensions(("x-problems" = json!([
@@ -67,14 +67,14 @@ pub struct NewOrderBody {
 )]
 pub async fn place(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Id(id): Id<OrderId>,
     Json(body): Json<NewOrderBody>,
 ) -> Result<Response, Problem> {
-    api.refuse_without_room(&id)?;
+    api.refuse_if_disk_nearly_full(&id)?;
     let NewOrderBody { items, priority, promise_ms } = body;
     let new = NewOrder { id: id.clone(), items, priority, promise_ms };
-    let created = match api.write(asker.asked()?, Command::PlaceOrder(new)).await? {
+    let created = match api.write(requester.context_from_headers()?, Command::PlaceOrder(new)).await? {
         Reply::Placed { created, .. } => created,
         Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
     };
@@ -87,9 +87,9 @@ pub async fn place(
     Ok(response)
 }
 
-/// `POST /v1/orders`: the same, with the id in the header Idempotency-Key.
+/// `POST /v1/orders`: places an order with its ID in the `Idempotency-Key` header.
 ///
-/// 201 the first time, 200 when the same is asked again: safe to repeat with the same key.
+/// Returns 201 if the order is new, and 200 if the same order was placed before. It is therefore safe to retry with the same key.
 #[utoipa::path(
     post,
     path = "/v1/orders",
@@ -99,7 +99,7 @@ pub async fn place(
         (
             "Idempotency-Key" = IdText,
             Header,
-            description = "An id of the client's choice, which names the order: the same for every repetition.",
+            description = "Order ID, chosen by the client. Retries must use the same one.",
         ),
     ),
     request_body = NewOrderBody,
@@ -107,14 +107,14 @@ pub async fn place(
         (
             status = 201,
             body = OrderView,
-            description = "It is accepted.",
-            headers(("location" = String, description = "Where the order is.")),
+            description = "The order was accepted.",
+            headers(("location" = String, description = "Path of the order.")),
         ),
         (
             status = 200,
             body = OrderView,
-            description = "The same was accepted before.",
-            headers(("location" = String, description = "Where the order is.")),
+            description = "The order already exists.",
+            headers(("location" = String, description = "Path of the order.")),
         ),
     ),
     extensions(("x-problems" = json!([
@@ -124,21 +124,21 @@ pub async fn place(
 )]
 pub async fn create(
     state: State<Api>,
-    asker: Asker,
+    requester: Requester,
     headers: HeaderMap,
     body: Result<Json<NewOrderBody>, Problem>,
 ) -> Result<Response, Problem> {
     let id = key_of(&headers, "order")?;
-    place(state, asker, Id(id), body?).await
+    place(state, requester, Id(id), body?).await
 }
 
-/// `GET /v1/orders/{id}`: one order with its pizzas, open or ended.
+/// `GET /v1/orders/{id}`: returns one open or closed order with its pizzas.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}",
     operation_id = "show_order",
     tag = "orders",
-    params(("id" = IdText, Path, description = "The client's id for the order."), Plain),
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client."), Plain),
     responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
 )]
@@ -150,114 +150,117 @@ pub async fn show(
     api.find(query.consistency, &id, OrderView::open, OrderView::archived).await
 }
 
-/// `DELETE /v1/orders/{id}`: the order is taken back, as by its cancellation.
+/// `DELETE /v1/orders/{id}`: cancels an order.
+///
+/// This is the same as `POST /v1/orders/{id}/cancellation`.
 #[utoipa::path(
     delete,
     path = "/v1/orders/{id}",
     operation_id = "withdraw_order",
     tag = "orders",
-    params(("id" = IdText, Path, description = "The client's id for the order.")),
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
     request_body = Option<Word>,
-    responses((status = 200, body = OrderView, description = "It is cancelled.")),
+    responses((status = 200, body = OrderView, description = "The order was cancelled.")),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn, Kind::TimeLimit, Kind::Storage]))),
 )]
 pub async fn withdraw(
     state: State<Api>,
-    asker: Asker,
+    requester: Requester,
     id: Id<OrderId>,
     said: MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
-    cancel(state, asker, id, said).await
+    cancel(state, requester, id, said).await
 }
 
-/// `POST /v1/orders/{id}/cancellation`: the order is taken back.
+/// `POST /v1/orders/{id}/cancellation`: cancels an open order.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/cancellation",
     operation_id = "cancel_order",
     tag = "orders",
-    params(("id" = IdText, Path, description = "The client's id for the order.")),
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
     request_body = Option<Word>,
-    responses((status = 200, body = OrderView, description = "It is cancelled.")),
+    responses((status = 200, body = OrderView, description = "The order was cancelled.")),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn, Kind::TimeLimit, Kind::Storage]))),
 )]
 pub async fn cancel(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Id(id): Id<OrderId>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
-    let asked = asker.says(&said)?;
+    let asked = requester.audit_context(&said)?;
     let reason = if asked.reason.is_empty() { format!("cancelled by {}", asked.actor) } else { asked.reason.clone() };
     api.write(asked, Command::CancelOrder { order: id.clone(), reason }).await?;
     api.find_here(&id, OrderView::open, OrderView::archived).await
 }
 
-/// `POST /v1/orders/{id}/collection`: the order was handed out.
+/// `POST /v1/orders/{id}/collection`: marks a ready order as collected by the customer.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/collection",
     operation_id = "collect_order",
     tag = "orders",
-    params(("id" = IdText, Path, description = "The client's id for the order.")),
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
     request_body = Option<Word>,
-    responses((status = 200, body = OrderView, description = "It is collected.")),
+    responses((status = 200, body = OrderView, description = "The order was collected.")),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::NotReady, Kind::TimeLimit, Kind::Storage]))),
 )]
 pub async fn collect(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Id(id): Id<OrderId>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
-    api.write(asker.says(&said)?, Command::CollectOrder { order: id.clone() }).await?;
+    api.write(requester.audit_context(&said)?, Command::CollectOrder { order: id.clone() }).await?;
     api.find_here(&id, OrderView::open, OrderView::archived).await
 }
 
 impl Api {
-    /// An order, open or archived, as fresh as asked.
+    /// Returns an open or archived order, read with the given consistency.
     pub(super) async fn find<T>(
         &self,
         consistency: Consistency,
         id: &OrderId,
         open: impl FnOnce(&Order, &Kitchen, Millis) -> T,
-        ended: impl FnOnce(&ArchivedOrder) -> T,
+        closed: impl FnOnce(&ArchivedOrder) -> T,
     ) -> Result<Answer<T>, Problem> {
         let staleness = self.read(consistency, |_, _| ()).await?.staleness;
-        let found = self.find_here(id, open, ended).await?;
+        let found = self.find_here(id, open, closed).await?;
         Ok(Answer { staleness, ..found })
     }
 
-    /// An order, open or archived, as it is here.
+    /// Returns an open or archived order from this replica's current state.
     pub(super) async fn find_here<T>(
         &self,
         id: &OrderId,
         open: impl FnOnce(&Order, &Kitchen, Millis) -> T,
-        ended: impl FnOnce(&ArchivedOrder) -> T,
+        closed: impl FnOnce(&ArchivedOrder) -> T,
     ) -> Result<Answer<T>, Problem> {
-        let seen = self.look(|kitchen, now| kitchen.order(id).map(|order| open(order, kitchen, now)));
+        let seen = self.read_now(|kitchen, now| kitchen.order(id).map(|order| open(order, kitchen, now)));
         if seen.body.is_some() {
             return seen.or(|| unknown(id));
         }
-        // It may have ended a moment ago.
+        // The order may have just been closed and not be in the archive yet.
         self.wait_until_written(seen.index).await?;
         let archived = self.archived(id)?;
-        seen.map(|_| archived.as_ref().map(ended)).or(|| unknown(id))
+        seen.map(|_| archived.as_ref().map(closed)).or(|| unknown(id))
     }
 
-    /// A full disk would end this replica in the middle of what it has promised already. An order that is known gets its answer again.
-    fn refuse_without_room(&self, id: &OrderId) -> Result<(), Problem> {
+    /// Refuses new orders while the disk is nearly full. A full disk would stop this replica before it finishes the orders that it has accepted.
+    /// Requests for orders that were accepted earlier are not refused, so that retries still succeed.
+    fn refuse_if_disk_nearly_full(&self, id: &OrderId) -> Result<(), Problem> {
         let space = self.node().space_for_an_order();
         let is_known = || self.node().with_kitchen(|kitchen| kitchen.order(id).is_some());
         if !space.is_low() || is_known() || self.archived(id)?.is_some() {
             return Ok(());
         }
-        let detail = "the disk of the replica in charge is nearly full: what was accepted is finished, and new orders wait until there is room";
+        let detail = "free up space on the leader's disk. The kitchen finishes accepted orders, but refuses new ones while the disk is nearly full";
         let problem = Problem::new(Kind::StorageLow, detail).retry_after(30);
         Err(problem.with("free_bytes", space.free_bytes).with("free_min_bytes", space.free_min_bytes))
     }
 
-    /// An order that ended.
+    /// Returns an order from the archive.
     pub(super) fn archived(&self, id: &OrderId) -> Result<Option<ArchivedOrder>, Problem> {
         let bytes = self.node().archive_get(&archive_key(id)).map_err(Problem::storage)?;
         bytes.map(|bytes| decode(&bytes).map_err(Problem::storage)).transpose()

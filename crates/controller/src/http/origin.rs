@@ -1,9 +1,11 @@
-//! Which web pages may use this API from a browser: this replica's own, and those of the other replicas of the same kitchen.
+//! Decides which web pages may use this API from a browser: those served by this replica and by the other replicas of the kitchen.
 //!
-//! A page goes on after its replica died by asking the others, which browsers call another origin. So an origin is allowed if it is
-//! the API's address of a member, and then it may read (streams too), and POST JSON. Nothing else is: no credentials, no other
-//! method, no header but content-type and the token's. Any other page can't read a thing, and what it would change is refused: a browser sends a form across
-//! origins without asking. Programs send no `Origin`, and are not concerned.
+//! If the replica that served a page fails, the page switches to another replica. For the browser, these replicas have different origins, so the API
+//! addresses of all members are allowed as origins. Pages from these origins can send GET requests, open streams, and POST JSON. They can't use
+//! cookies, other methods, or headers other than `content-type` and `authorization`.
+//!
+//! Other pages can't read any responses. Their writes are refused, because browsers send forms to other origins without a preflight request.
+//! Programs other than browsers send no `Origin` header and are not affected.
 
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -14,14 +16,14 @@ use super::Api;
 use super::access;
 use super::problems::{Kind, Problem};
 
-/// What a page of another replica may do, and which headers of an answer it may read.
+/// Methods and request headers that a page from another replica may use, and response headers that it may read.
 const METHODS: HeaderValue = HeaderValue::from_static("GET, POST");
 const HEADERS: HeaderValue = HeaderValue::from_static("authorization, content-type");
 const EXPOSED: HeaderValue = HeaderValue::from_static("brigade-index, brigade-node, brigade-leader, date");
-/// For so many seconds a browser need not ask again.
+/// Seconds for which browsers may cache the response to a preflight request.
 const MAX_AGE: HeaderValue = HeaderValue::from_static("600");
 
-/// Whose page sent a request.
+/// Origin of the web page that sent a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Page {
     Own,
@@ -29,21 +31,25 @@ enum Page {
     Foreign,
 }
 
-/// Lets requests of our own pages pass, and refuses what a foreign page would change.
-pub async fn of_this_kitchen(api: &Api, request: Request, next: Next) -> Response {
+/// Handles requests from pages of this kitchen, and refuses writes from other pages.
+pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
     let Some(origin) = request.headers().get(header::ORIGIN).cloned() else {
         return access::guard(api, request, next).await;
     };
-    match whose(api, &origin, request.headers()) {
+    match classify_origin(api, &origin, request.headers()) {
         Page::Own => access::guard(api, request, next).await,
         Page::Foreign if request.method().is_safe() => access::guard(api, request, next).await,
-        Page::Foreign => Problem::new(Kind::ForeignOrigin, "open the page at the address of a member").into_response(),
+        Page::Foreign => Problem::new(
+            Kind::ForeignOrigin,
+            "this kitchen did not serve the web page: open the page at the address of one of the replicas",
+        )
+        .into_response(),
         Page::OfMember if is_preflight(&request) => allow(origin, preflight()),
         Page::OfMember => allow(origin, access::guard(api, request, next).await),
     }
 }
 
-fn whose(api: &Api, origin: &HeaderValue, headers: &HeaderMap) -> Page {
+fn classify_origin(api: &Api, origin: &HeaderValue, headers: &HeaderMap) -> Page {
     let Some(host) = origin.to_str().ok().and_then(host_of) else { return Page::Foreign };
     let own = headers.get(header::HOST).and_then(|host| host.to_str().ok());
     if own.is_some_and(|own| own.eq_ignore_ascii_case(host)) {
@@ -53,13 +59,13 @@ fn whose(api: &Api, origin: &HeaderValue, headers: &HeaderMap) -> Page {
     if members.any(|address| address.eq_ignore_ascii_case(host)) { Page::OfMember } else { Page::Foreign }
 }
 
-/// `host:port` of each member's API.
+/// Returns the API address of each member: `host:port`.
 pub fn addresses(api: &Api) -> Vec<String> {
     let peers = api.node().peers().into_values();
     peers.map(|peer| host_of(&peer.api).unwrap_or(&peer.api).to_owned()).collect()
 }
 
-/// What is behind the scheme. An origin without one, as `null`, is nobody's.
+/// Returns the part after the scheme. None for an origin without an HTTP scheme, such as `null`.
 fn host_of(origin: &str) -> Option<&str> {
     let host = origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"));
     host.map(|host| host.trim_end_matches('/'))
@@ -91,7 +97,7 @@ mod tests {
     use super::host_of;
 
     #[test]
-    fn an_origin_is_told_by_its_host_and_port() {
+    fn host_of_origin_includes_port() {
         assert_eq!(host_of("http://10.0.0.11:7400"), Some("10.0.0.11:7400"));
         assert_eq!(host_of("https://k1.example:7400/"), Some("k1.example:7400"));
         assert_eq!(host_of("null"), None);

@@ -1,6 +1,7 @@
-//! The page for people: static files that are built into the program, without outside resources. What it shows it reads from the API.
+//! Serves the kitchen's web page. Its static files are part of the program and load nothing from other sites. The page requests its data from the
+//! API.
 //!
-//! Browsers keep the files and ask each time whether they are still the same: after an update nobody sees half an old page.
+//! Browsers cache the files, but check each time whether they have changed, so that old and new files are not mixed after an update.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
@@ -18,7 +19,7 @@ const HTML: &str = "text/html; charset=utf-8";
 const CSS: &str = "text/css; charset=utf-8";
 const JS: &str = "text/javascript; charset=utf-8";
 
-/// One file as it is served.
+/// A static file.
 #[derive(Clone, Copy, Debug)]
 struct File {
     path: &'static str,
@@ -50,12 +51,13 @@ const FILES: [File; 15] = [
     script("/page/wall.js", include_str!("../../../../assets/page/wall.js")),
 ];
 
-/// True for the path of the page or of one of its files. They hold no data: what they show they ask for with a token.
+/// Returns true if this is the path of the page or of one of its files. These paths need no token, because the files contain no data. The page uses a
+/// token to request its data.
 pub fn is_file(path: &str) -> bool {
     path == INDEX.path || FILES.iter().any(|file| file.path == path)
 }
 
-/// The page and its files.
+/// Returns the routes of the page and its files.
 pub fn routes() -> OpenApiRouter<Api> {
     FILES.into_iter().fold(OpenApiRouter::new().routes(routes!(index)), |router, file| {
         let handler = get(move |headers: HeaderMap| async move { serve(file, &headers) });
@@ -63,7 +65,7 @@ pub fn routes() -> OpenApiRouter<Api> {
     })
 }
 
-/// By hand, as the files have no handlers of their own.
+/// Builds the OpenAPI description of a file by hand, because files have no handlers of their own.
 fn described(file: File) -> Paths {
     let known = ParameterBuilder::new().name("If-None-Match").parameter_in(ParameterIn::Header);
     let known = known.schema(Some(Object::with_type(Type::String)));
@@ -72,30 +74,30 @@ fn described(file: File) -> Paths {
     let operation = OperationBuilder::new()
         .operation_id(Some(format!("load{}", file.path.replace(['/', '.'], "_"))))
         .tag("page")
-        // It holds no data: what it shows it asks for with a token.
+        // No token is needed, because the file contains no data.
         .security(SecurityRequirement::default())
-        .summary(Some(format!("A file of the page: {}", file.path)))
-        .parameter(known.description(Some("The etag of what the browser has.")))
+        .summary(Some(format!("File of the web page: {}", file.path)))
+        .parameter(known.description(Some("ETag of the browser's cached version.")))
         .response("200", whole)
-        .response("304", ResponseBuilder::new().description("It is still the same."));
+        .response("304", ResponseBuilder::new().description("The cached version is up to date."));
     let mut paths = Paths::new();
     paths.add_path_operation(file.path, vec![HttpMethod::Get], operation.build());
     paths
 }
 
-/// `GET /`: the page for people.
+/// `GET /`: returns the kitchen's web page.
 ///
-/// It may speak to the members of the kitchen and to nobody else.
+/// The page can only connect to replicas of this kitchen.
 #[utoipa::path(
     get,
     path = "/",
     operation_id = "load_page",
     tag = "page",
     security(()),
-    params(("If-None-Match" = Option<String>, Header, description = "The etag of what the browser has.")),
+    params(("If-None-Match" = Option<String>, Header, description = "ETag of the browser's cached version.")),
     responses(
-        (status = 200, body = String, description = "The page.", content_type = "text/html"),
-        (status = 304, description = "It is still the same."),
+        (status = 200, body = String, description = "The web page.", content_type = "text/html"),
+        (status = 304, description = "The cached version is up to date."),
     ),
 )]
 async fn index(State(api): State<Api>, headers: HeaderMap) -> Response {

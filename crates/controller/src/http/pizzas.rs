@@ -1,4 +1,4 @@
-//! Single pizzas, open, packed or discarded; and the word of a person who sees that one is bad.
+//! Shows individual pizzas, whether open, packed or discarded, and remakes those that a person rejects.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -9,12 +9,12 @@ use brigade_kitchen::{ArchivedOrder, Command, Kitchen, Millis, Order, OrderId, P
 
 use super::Api;
 use super::answer::Answer;
-use super::asker::{Asker, Word};
 use super::extract::{Id, Json, PizzaPath, Plain, Query};
 use super::problems::{Kind, Problem};
+use super::requester::{Requester, Word};
 use super::views::pizza::PizzaView;
 
-/// `GET /v1/pizzas/{id}`: one pizza: where it is, when it is baked, when it burns.
+/// `GET /v1/pizzas/{id}`: returns one pizza, with its location, and the time until it is baked and until it burns.
 #[utoipa::path(
     get,
     path = "/v1/pizzas/{id}",
@@ -38,22 +38,22 @@ pub async fn show(
     seen.map(|_| archived).or(|| unknown(id))
 }
 
-/// Who says that a pizza is bad, and why: both are on record with it.
+/// The rejection of a bad pizza. The person's name and reason are recorded with the pizza.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "actor": "ann", "reason": "wrong topping" })))]
 pub struct RemakeBody {
-    /// Who.
+    /// Name of the person rejecting the pizza.
     #[schema(min_length = 1, max_length = 100)]
     actor: String,
-    /// What is wrong with it.
+    /// Reason for the rejection.
     #[schema(min_length = 1, max_length = 200)]
     reason: String,
 }
 
-/// `POST /v1/pizzas/{id}/remake`: it is bad: thrown away, and made again.
+/// `POST /v1/pizzas/{id}/remake`: discards a bad pizza and makes it again.
 ///
-/// The answer is the pizza that replaces it. The id names a generation: safe to repeat.
+/// Returns the pizza that replaces it. Each remake has a new pizza ID, so repeating the request does not make another pizza.
 #[utoipa::path(
     post,
     path = "/v1/pizzas/{id}/remake",
@@ -66,54 +66,57 @@ pub struct RemakeBody {
 )]
 pub async fn remake(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Id(id): Id<PizzaId>,
     Json(body): Json<RemakeBody>,
 ) -> Result<Answer<PizzaView>, Problem> {
     if body.actor.trim().is_empty() || body.reason.trim().is_empty() {
-        return Err(Problem::new(Kind::Invalid, "a remake is on record: name actor and reason"));
+        return Err(Problem::new(
+            Kind::Invalid,
+            "actor and reason must not be empty: they are recorded with the remake",
+        ));
     }
-    let asked = asker.says(&Word { actor: Some(body.actor), reason: Some(body.reason) })?;
+    let asked = requester.audit_context(&Word { actor: Some(body.actor), reason: Some(body.reason) })?;
     let (actor, reason) = (asked.actor.clone(), asked.reason.clone());
     api.write(asked, Command::RemakePizza { pizza: id, actor, reason }).await?;
-    let seen = api.look(|kitchen, now| find_present(id, kitchen, now));
+    let seen = api.read_now(|kitchen, now| find_current(id, kitchen, now));
     if seen.body.is_some() {
         return seen.or(|| unknown(id));
     }
-    // Its order may have ended a moment ago.
+    // The order may have just been closed.
     api.wait_until_written(seen.index).await?;
-    let ended = find_ended(&api, id)?.and_then(|ArchivedOrder { order, pizzas }| {
+    let closed = find_closed_order(&api, id)?.and_then(|ArchivedOrder { order, pizzas }| {
         let now = order.ended_at.unwrap_or(order.placed_at);
         pizzas.iter().find(|p| p.id.item == id.item).map(|p| PizzaView::of(p, now))
     });
-    seen.map(|_| ended).or(|| unknown(id))
+    seen.map(|_| closed).or(|| unknown(id))
 }
 
-/// The present generation of an item of an open order.
-fn find_present(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
+/// Returns the current pizza for this item of an open order.
+fn find_current(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
     let order = kitchen.orders().find(|o| o.number == id.order)?;
-    let present = order.pizzas.get(usize::from(id.item))?;
-    kitchen.pizza(*present).map(|p| PizzaView::of(p, now))
+    let current = order.pizzas.get(usize::from(id.item))?;
+    kitchen.pizza(*current).map(|p| PizzaView::of(p, now))
 }
 
 fn find_open(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
-    let present = || kitchen.pizza(id).map(|p| PizzaView::of(p, now));
+    let current = || kitchen.pizza(id).map(|p| PizzaView::of(p, now));
     let order = || kitchen.orders().find(|o| o.number == id.order);
-    present().or_else(|| find_discarded(id, order()?, now))
+    current().or_else(|| find_discarded(id, order()?, now))
 }
 
-/// The order of a pizza, if it ended.
-fn find_ended(api: &Api, id: PizzaId) -> Result<Option<ArchivedOrder>, Problem> {
+/// Returns the pizza's order if the order is closed.
+fn find_closed_order(api: &Api, id: PizzaId) -> Result<Option<ArchivedOrder>, Problem> {
     let order = api.node().archive_get(&archive_number_key(id.order)).map_err(Problem::storage)?;
     let order = order.and_then(|order| String::from_utf8(order).ok()).and_then(|order| order.parse::<OrderId>().ok());
     Ok(order.map(|o| api.archived(&o)).transpose()?.flatten())
 }
 
 fn find_archived(api: &Api, id: PizzaId) -> Result<Option<PizzaView>, Problem> {
-    let Some(ArchivedOrder { order, pizzas }) = find_ended(api, id)? else { return Ok(None) };
+    let Some(ArchivedOrder { order, pizzas }) = find_closed_order(api, id)? else { return Ok(None) };
     let now = order.ended_at.unwrap_or(order.placed_at);
-    let present = pizzas.iter().find(|p| p.id == id).map(|p| PizzaView::of(p, now));
-    Ok(present.or_else(|| find_discarded(id, &order, now)))
+    let current = pizzas.iter().find(|p| p.id == id).map(|p| PizzaView::of(p, now));
+    Ok(current.or_else(|| find_discarded(id, &order, now)))
 }
 
 fn find_discarded(id: PizzaId, order: &Order, now: Millis) -> Option<PizzaView> {
@@ -121,6 +124,6 @@ fn find_discarded(id: PizzaId, order: &Order, now: Millis) -> Option<PizzaView> 
 }
 
 fn unknown(id: PizzaId) -> Problem {
-    Problem::new(Kind::UnknownPizza, format!("there is no pizza {id}: an order names its pizzas"))
+    Problem::new(Kind::UnknownPizza, format!("there is no pizza {id}: see the order for the IDs of its pizzas"))
         .with("pizza", id.to_string())
 }

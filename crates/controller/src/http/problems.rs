@@ -1,7 +1,7 @@
-//! Errors as RFC 9457 problem documents: a stable type, and a `detail` that says what to do.
+//! Errors as RFC 9457 problem documents, with a stable type and a `detail` that says what to do.
 //!
-//! Every "no" of the API is made here, the kitchen's refusals and the log's errors included. Nothing here is logged: a problem is
-//! the caller's to read.
+//! This module creates all API errors, including those for the kitchen's refusals and for Raft errors. They are meant for the caller, so
+//! only database errors are logged.
 
 use std::fmt;
 
@@ -13,141 +13,140 @@ use brigade_web::problems;
 
 pub use brigade_web::TYPE_PREFIX;
 
-/// Set on a problem that proves that nothing was written, so that a replica that forwarded the request may try again.
+/// Header that confirms that the request changed nothing. A replica that forwarded the request may then retry it.
 pub const NOT_APPLIED_HEADER: HeaderName = HeaderName::from_static("brigade-not-applied");
 
 problems! {
-    /// The body is no JSON.
-    MalformedJson = 400 "malformed-json" "The body is not JSON",
-    /// An id in the path is none.
-    BadId = 400 "bad-id" "That is no id",
-    /// The query string is not understood.
-    BadQuery = 400 "bad-query" "The query is not understood",
-    /// POST of an order without its key.
-    MissingIdempotencyKey = 400 "missing-idempotency-key" "The request needs a key",
-    /// No token that is good came with the request.
-    Unauthenticated = 401 "unauthenticated" "Who asks is not known",
-    /// The token's role does not allow this.
-    Forbidden = 403 "forbidden" "This token does not allow that",
-    /// The backend's exchange at a kitchen that no backend polls.
-    NotPolled = 403 "not-polled" "This kitchen takes no exchange",
-    /// A web page of elsewhere would change something.
-    ForeignOrigin = 403 "foreign-origin" "This page is not of this kitchen",
-    /// No such path.
-    UnknownRoute = 404 "unknown-route" "There is nothing here",
-    /// The path has no such method.
-    MethodNotAllowed = 405 "method-not-allowed" "The method is not allowed here",
-    /// No such order.
-    UnknownOrder = 404 "unknown-order" "No such order",
-    /// No such pizza.
-    UnknownPizza = 404 "unknown-pizza" "No such pizza",
-    /// No such device.
-    UnknownDevice = 404 "unknown-device" "No such device",
-    /// No such incident, or it is decided.
-    UnknownIncident = 404 "unknown-incident" "No such open incident",
-    /// No such token.
-    UnknownToken = 404 "unknown-token" "No such token",
-    /// The recipe in the path does not exist.
+    /// The request body is not valid JSON.
+    MalformedJson = 400 "malformed-json" "Malformed JSON",
+    /// An ID in the path or in the `Idempotency-Key` header is invalid.
+    BadId = 400 "bad-id" "Invalid ID",
+    /// The query string has an unknown parameter or an invalid value.
+    BadQuery = 400 "bad-query" "Invalid query string",
+    /// The request needs an `Idempotency-Key` header.
+    MissingIdempotencyKey = 400 "missing-idempotency-key" "Idempotency key required",
+    /// The request has no valid token: it is missing, unknown, expired or revoked.
+    Unauthenticated = 401 "unauthenticated" "Authentication required",
+    /// The token's role does not allow this request.
+    Forbidden = 403 "forbidden" "Permission denied",
+    /// The backend exchange is not available, because this kitchen is not configured for poll mode.
+    NotPolled = 403 "not-polled" "Kitchen not in poll mode",
+    /// The request would change something, but comes from a web page that this kitchen did not serve.
+    ForeignOrigin = 403 "foreign-origin" "Foreign origin",
+    /// The path does not exist.
+    UnknownRoute = 404 "unknown-route" "Unknown route",
+    /// The path exists, but does not support this method.
+    MethodNotAllowed = 405 "method-not-allowed" "Method not allowed",
+    /// No open or archived order has this ID.
+    UnknownOrder = 404 "unknown-order" "Unknown order",
+    /// No pizza has this ID.
+    UnknownPizza = 404 "unknown-pizza" "Unknown pizza",
+    /// No device has this ID.
+    UnknownDevice = 404 "unknown-device" "Unknown device",
+    /// No incident has this number, or it has already been decided.
+    UnknownIncident = 404 "unknown-incident" "Unknown or closed incident",
+    /// No token has this ID.
+    UnknownToken = 404 "unknown-token" "Unknown token",
+    /// No recipe has the ID in the path.
     NoSuchRecipe = 404 "no-such-recipe" "No such recipe",
-    /// Too late to cancel.
-    PointOfNoReturn = 409 "point-of-no-return" "It is too late for this",
-    /// Not ready to be collected.
-    NotReady = 409 "not-ready" "The order is not ready",
-    /// The pizza is not begun, or out of the kitchen's hands.
-    NothingToRemake = 409 "nothing-to-remake" "The pizza can't be made again",
-    /// The device is in no state for this.
-    DeviceState = 409 "device-state" "The device is in no state for this",
-    /// A device says that it is something else.
-    KindChanged = 409 "kind-changed" "The device is of another kind",
-    /// The proposer is no longer in charge.
-    StaleEpoch = 409 "stale-epoch" "The epoch is over",
-    /// Nobody could add a token any more.
-    LastAdmin = 409 "last-admin" "This is the last admin's token",
-    /// Members stay as they are.
-    MembersUnchanged = 409 "members-unchanged" "The members stay as they are",
-    /// Some replica still runs an older program.
-    RulesTooOld = 409 "rules-too-old" "An upgrade is under way",
-    /// No other replica may be in charge.
-    NobodyElse = 409 "nobody-else" "No other replica could be in charge",
-    /// Too few voters would be left that answer.
-    QuorumAtRisk = 409 "quorum-at-risk" "The members stay as they are: the kitchen would stand still",
-    /// The events are no longer in the ring.
-    EventsGone = 410 "events-gone" "These events are gone",
-    /// The body is larger than the limit.
-    TooLarge = 413 "too-large" "The body is too large",
-    /// The body is not declared as JSON.
-    UnsupportedMediaType = 415 "unsupported-media-type" "The body must be JSON",
-    /// The JSON does not have the expected form.
-    Invalid = 422 "invalid" "The request is not valid",
-    /// The JSON has a field that is not known.
-    UnknownField = 422 "unknown-field" "The request has an unknown field",
-    /// The order names a recipe that is not on the menu.
-    UnknownRecipe = 422 "unknown-recipe" "The recipe is not on the menu",
-    /// The key belongs to another request.
-    IdempotencyKeyReused = 422 "idempotency-key-reused" "The key belongs to another request",
-    /// Leadership can't go there.
-    NoSuchVoter = 422 "no-such-voter" "No such voter",
-    /// Too much is open.
-    CapacityExceeded = 429 "capacity-exceeded" "The kitchen is full",
-    /// This caller asks too often.
+    /// The order can no longer be cancelled. `order_status` contains its status.
+    PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
+    /// The order can't be collected in its current status. `order_status` contains that status.
+    NotReady = 409 "not-ready" "Order not ready",
+    /// The pizza has not been started, or its order is closed. `state` contains the pizza's state.
+    NothingToRemake = 409 "nothing-to-remake" "Pizza can't be remade",
+    /// The device's current state does not allow this. `state` contains that state.
+    DeviceState = 409 "device-state" "Invalid device state",
+    /// The device was adopted as a different kind of device.
+    KindChanged = 409 "kind-changed" "Device kind changed",
+    /// The request's epoch is over: another node is in charge.
+    StaleEpoch = 409 "stale-epoch" "Stale epoch",
+    /// This is the last admin token that never expires. Add another one before revoking it.
+    LastAdmin = 409 "last-admin" "Last admin token",
+    /// The membership change is not possible, for example because the node is the leader or its number is in use.
+    MembersUnchanged = 409 "members-unchanged" "Membership change refused",
+    /// An upgrade is in progress, and some replicas do not support this request yet.
+    RulesTooOld = 409 "rules-too-old" "Upgrade in progress",
+    /// All other replicas are witnesses, in maintenance or unreachable, so none can take over.
+    NobodyElse = 409 "nobody-else" "No replica can take over",
+    /// Too few voters are reachable to make this change safely. `missing` lists the unreachable ones.
+    QuorumAtRisk = 409 "quorum-at-risk" "Quorum at risk",
+    /// The requested events are no longer stored. `floor` is the log index after which events are available.
+    EventsGone = 410 "events-gone" "Events no longer available",
+    /// The request body exceeds the size limit.
+    TooLarge = 413 "too-large" "Request body too large",
+    /// The `Content-Type` header is not `application/json`.
+    UnsupportedMediaType = 415 "unsupported-media-type" "Unsupported media type",
+    /// A field is missing, has the wrong type or is out of range.
+    Invalid = 422 "invalid" "Invalid request",
+    /// The request body has an unknown field.
+    UnknownField = 422 "unknown-field" "Unknown field",
+    /// The order contains a recipe that is not on the menu.
+    UnknownRecipe = 422 "unknown-recipe" "Recipe not on the menu",
+    /// This ID or idempotency key was already used for a different request.
+    IdempotencyKeyReused = 422 "idempotency-key-reused" "Idempotency key already used",
+    /// The given node can't become the leader.
+    NoSuchVoter = 422 "no-such-voter" "Node can't become leader",
+    /// The kitchen has too many open pizzas, or could not finish the order in time.
+    CapacityExceeded = 429 "capacity-exceeded" "Capacity exceeded",
+    /// The rate limit for this token or address is exceeded, or a backup is already running on this replica.
     TooManyRequests = 429 "too-many-requests" "Too many requests",
-    /// A stage has no executor.
-    KitchenOutOfOrder = 503 "kitchen-out-of-order" "The kitchen can't cook at the moment",
-    /// The kitchen takes no orders.
-    KitchenDraining = 503 "kitchen-draining" "The kitchen takes no new orders",
-    /// No majority answers.
-    NoQuorum = 503 "no-quorum" "No majority of the replicas answers",
-    /// No leader is known, or the one that is known does not lead.
-    NoLeader = 503 "no-leader" "No replica leads at the moment",
-    /// It may have been applied.
-    OutcomeUnknown = 503 "outcome-unknown" "It may have been done, or not",
-    /// A read took too long, or a large body found no place.
-    TimeLimit = 503 "time-limit" "It took too long",
-    /// Leadership stayed.
-    TransferFailed = 503 "transfer-failed" "Leadership was not handed over",
-    /// A newcomer is not there yet.
-    CatchingUp = 503 "catching-up" "The replica has not caught up yet",
-    /// All streams are taken.
-    TooManyStreams = 503 "too-many-streams" "Too many event streams are open",
-    /// This replica has stopped.
-    Stopping = 503 "stopping" "This replica has stopped",
-    /// New orders wait until there is room.
-    StorageLow = 507 "storage-low" "The disk is nearly full",
-    /// The database can't be read.
-    Storage = 503 "storage" "This replica can't read its database",
+    /// No device is available for one of the stages, so there is no quote.
+    KitchenOutOfOrder = 503 "kitchen-out-of-order" "Kitchen out of order",
+    /// The kitchen is draining and takes no new orders.
+    KitchenDraining = 503 "kitchen-draining" "Kitchen is draining",
+    /// A majority of the replicas can't be reached.
+    NoQuorum = 503 "no-quorum" "No quorum",
+    /// There is no leader at the moment: an election is in progress or has failed.
+    NoLeader = 503 "no-leader" "No leader",
+    /// No response arrived in time. The change may have been made. Retry with the same ID or key.
+    OutcomeUnknown = 503 "outcome-unknown" "Outcome unknown",
+    /// The request took too long, or too many large request bodies were in progress.
+    TimeLimit = 503 "time-limit" "Request timed out",
+    /// No other replica took over leadership in time.
+    TransferFailed = 503 "transfer-failed" "Leadership transfer failed",
+    /// The new replica has not copied the log yet. Repeat the request.
+    CatchingUp = 503 "catching-up" "Replica is catching up",
+    /// This replica has reached its limit for open event streams.
+    TooManyStreams = 503 "too-many-streams" "Too many event streams",
+    /// This replica has stopped or is shutting down.
+    Stopping = 503 "stopping" "Replica has stopped",
+    /// The leader's disk is nearly full, so the kitchen accepts no new orders.
+    StorageLow = 507 "storage-low" "Disk nearly full",
+    /// This replica can't read its database.
+    Storage = 503 "storage" "Database unavailable",
 }
 
 impl Problem {
-    /// Proves that nothing was written.
+    /// Adds the header that confirms that the request changed nothing.
     pub fn not_applied(self) -> Self {
         self.with_header(NOT_APPLIED_HEADER, HeaderValue::from_static("true"))
     }
 
-    /// Its kind.
     pub fn kind(&self) -> Kind {
         self.0.kind
     }
 
-    /// What is wrong, and what to do.
+    /// Returns the human-readable explanation: what is wrong, and what to do.
     pub fn detail(&self) -> &str {
         &self.0.detail
     }
 
-    /// No replica leads, as far as this one knows.
+    /// Returns the problem for a request that needs a leader when none is known.
     pub fn no_leader() -> Self {
         Self::new(Kind::NoLeader, "an election usually takes less than a second: try again").not_applied()
     }
 
-    /// What the outcome of a write is, is not known.
+    /// Returns the problem for a write that may or may not have been applied.
     pub fn outcome_unknown() -> Self {
-        let detail = "the answer did not come in time: it may have been done, or not. Repeating the request with the same id or key is safe";
+        let detail = "the request timed out, and may or may not have been applied. It is safe to repeat it with the same ID or key";
         Self::new(Kind::OutcomeUnknown, detail)
     }
 
-    /// The database can't be read.
+    /// Returns the problem for a database error, and logs the error.
     pub fn storage(error: impl fmt::Display) -> Self {
-        tracing::warn!(%error, "The database could not answer a request: {error}");
-        Self::new(Kind::Storage, "ask another replica; the log of this one says more")
+        tracing::warn!(%error, "Failed to read the database: {error}");
+        Self::new(Kind::Storage, "use another replica; this replica's log contains the details")
     }
 }
 
@@ -199,9 +198,10 @@ impl From<ProposeError> for Problem {
             ProposeError::NotLeader { .. } => Self::no_leader(),
             ProposeError::NoQuorum => Self::no_quorum(),
             ProposeError::Unknown => Self::outcome_unknown(),
-            ProposeError::TooLarge { .. } => Self::new(Kind::TooLarge, format!("{error}: send less")),
+            ProposeError::TooLarge { .. } => Self::new(Kind::TooLarge, format!("{error}: send a smaller request")),
             ProposeError::RulesTooOld { needs, rules } => {
-                let detail = format!("{error}: see which replica holds them back in /v1/cluster, then try again");
+                let detail =
+                    format!("{error}: see /v1/cluster for replicas that still need the upgrade, then try again");
                 Self::new(Kind::RulesTooOld, detail).with("needs", needs.0).with("rules", rules.0)
             }
             ProposeError::Stopped => Self::stopping(),
@@ -225,7 +225,9 @@ impl From<TransferError> for Problem {
             TransferError::OnSideline(_) => Self::new(Kind::NoSuchVoter, format!("{error}: see /v1/cluster")),
             TransferError::Nobody => Self::new(Kind::NobodyElse, error),
             TransferError::NoSuchVoter(_) => Self::new(Kind::NoSuchVoter, format!("{error}: see /v1/cluster")),
-            TransferError::TimedOut => Self::new(Kind::TransferFailed, format!("{error}: see /v1/cluster, try again")),
+            TransferError::TimedOut => {
+                Self::new(Kind::TransferFailed, format!("{error}: check /v1/cluster, then try again"))
+            }
             TransferError::Stopped => Self::stopping(),
         }
     }
@@ -257,12 +259,12 @@ impl From<EventsError> for Problem {
 
 impl Problem {
     fn no_quorum() -> Self {
-        let detail = "nothing can be written or read for certain until a majority of the replicas is back; ?consistency=stale reads what this one has";
+        let detail = "a majority of the replicas can't be reached: reconnect them, or use ?consistency=stale to read this replica's own state";
         Self::new(Kind::NoQuorum, detail)
     }
 
     fn stopping() -> Self {
-        Self::new(Kind::Stopping, "ask another replica")
+        Self::new(Kind::Stopping, "use another replica")
     }
 }
 
@@ -274,18 +276,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_problem_type_is_unique_and_none_is_an_internal_error() {
+    fn problem_types_are_unique_and_never_use_status_500() {
         let words: std::collections::BTreeSet<_> = Kind::ALL.iter().map(|k| k.spec().1).collect();
         assert_eq!(words.len(), Kind::ALL.len());
         assert!(Kind::ALL.iter().all(|k| k.spec().0 != 500 && StatusCode::from_u16(k.spec().0).is_ok()));
     }
 
     #[test]
-    fn every_problem_type_is_in_the_documentation() {
-        let docs = include_str!("../../../../docs/api.md");
+    fn api_docs_list_every_problem_type() {
+        let docs = include_str!("../../../../docs/orders/api.md");
         for kind in Kind::ALL {
             let (status, word, _) = kind.spec();
-            assert!(docs.contains(&format!("| `{word}` | {status} |")), "docs/api.md lacks | `{word}` | {status} |");
+            assert!(
+                docs.contains(&format!("| `{word}` | {status} |")),
+                "docs/orders/api.md does not contain | `{word}` | {status} |"
+            );
         }
     }
 }

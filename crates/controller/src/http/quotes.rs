@@ -1,4 +1,4 @@
-//! Questions that change nothing: when would an order be ready, and why is a device idle or a pizza waiting.
+//! Quotes and explanations: when an order would be ready, and why a device is idle or a pizza is waiting. These requests change nothing.
 
 use axum::extract::State;
 
@@ -14,10 +14,10 @@ use super::problems::{Kind, Problem};
 use super::views::Items;
 use super::views::quote::{QuoteView, WhyView};
 
-/// The path: a quote changes nothing, though it is a POST.
+/// Path for quotes. Requests to it use POST, but change nothing.
 pub const PATH: &str = "/v1/quotes";
 
-/// `POST /v1/quotes`: when an order would be ready. Nothing is reserved.
+/// `POST /v1/quotes`: estimates when an order would be ready, without placing it.
 #[utoipa::path(
     post,
     path = "/v1/quotes",
@@ -29,13 +29,16 @@ pub const PATH: &str = "/v1/quotes";
 )]
 pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Result<Answer<QuoteView>, Problem> {
     if body.items.is_empty() || body.items.len() > 1_000 {
-        let detail = format!("a quote is for 1 to 1000 pizzas, this one names {}", body.items.len());
+        let detail = format!("items has {} recipes: use 1 to 1000", body.items.len());
         return Err(Problem::new(Kind::Invalid, detail));
     }
     if body.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
-        return Err(Problem::new(Kind::Invalid, format!("promise_ms is at most a day: {PROMISE_MS_MAX}")));
+        return Err(Problem::new(
+            Kind::Invalid,
+            format!("promise_ms is too long: use at most {PROMISE_MS_MAX}, which is one day"),
+        ));
     }
-    api.read(Consistency::Linearizable, |kitchen, now| quoted(&body, kitchen, now)).await?.settled()
+    api.read(Consistency::Linearizable, |kitchen, now| quoted(&body, kitchen, now)).await?.transpose()
 }
 
 fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteView, Problem> {
@@ -51,13 +54,13 @@ fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteVi
     Ok(QuoteView::of(quote, promise_ms, kitchen, now))
 }
 
-/// `GET /v1/devices/{id}/explanation`: what a device does, or why it does nothing.
+/// `GET /v1/devices/{id}/explanation`: explains what a device is doing, or why it is idle.
 #[utoipa::path(
     get,
     path = "/v1/devices/{id}/explanation",
     operation_id = "explain_device",
     tag = "devices",
-    params(("id" = IdText, Path, description = "The device's id."), Plain),
+    params(("id" = IdText, Path, description = "Device ID."), Plain),
     responses((status = 200, body = Items<WhyView>)),
     extensions(("x-problems" = json!([Kind::UnknownDevice]))),
 )]
@@ -71,7 +74,7 @@ pub async fn explain_device(
     Ok(answer.map(|all| Items { items: all.into_iter().map(WhyView::of).collect() }))
 }
 
-/// `GET /v1/pizzas/{id}/explanation`: what a pizza of an open order waits for.
+/// `GET /v1/pizzas/{id}/explanation`: explains what a pizza of an open order is waiting for.
 #[utoipa::path(
     get,
     path = "/v1/pizzas/{id}/explanation",

@@ -1,20 +1,20 @@
-//! The menu and the site's settings: read whole, replaced whole.
+//! The menu and the kitchen's settings. A PUT request replaces the whole recipe or all settings.
 
 use axum::extract::State;
 
-use brigade_kitchen::{Asked, Command, RecipeId, Reply};
+use brigade_kitchen::{AuditContext, Command, RecipeId, Reply};
 use brigade_protocol::Id as IdText;
 
 use super::Api;
 use super::answer::Answer;
-use super::asker::Asker;
 use super::changes::changes;
 use super::extract::{Id, Json, Plain, Query};
 use super::problems::{Kind, Problem};
+use super::requester::Requester;
 use super::views::Items;
 use super::views::recipe::{RecipeBody, RecipeView, SettingsBody};
 
-/// `GET /v1/recipes`: the menu.
+/// `GET /v1/recipes`: lists the recipes on the menu.
 #[utoipa::path(
     get,
     path = "/v1/recipes",
@@ -28,13 +28,13 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
     Ok(read.await?.map(|items| Items { items }))
 }
 
-/// `GET /v1/recipes/{id}`: one recipe of the menu.
+/// `GET /v1/recipes/{id}`: returns one recipe.
 #[utoipa::path(
     get,
     path = "/v1/recipes/{id}",
     operation_id = "show_recipe",
     tag = "menu",
-    params(("id" = IdText, Path, description = "The recipe's name."), Plain),
+    params(("id" = IdText, Path, description = "Recipe ID."), Plain),
     responses((status = 200, body = RecipeView)),
     extensions(("x-problems" = json!([Kind::NoSuchRecipe]))),
 )]
@@ -47,39 +47,40 @@ pub async fn show(
     read.await?.or(|| no_such(&id))
 }
 
-/// `PUT /v1/recipes/{id}`: a recipe is replaced whole, or new.
+/// `PUT /v1/recipes/{id}`: creates a recipe, or replaces it completely.
 ///
-/// Pizzas that are begun keep what they were begun with.
+/// Steps that are already in progress keep the old version. All later steps use the new version, even for pizzas that have already been started.
 #[utoipa::path(
     put,
     path = "/v1/recipes/{id}",
     operation_id = "put_recipe",
     tag = "menu",
-    params(("id" = IdText, Path, description = "The recipe's name.")),
+    params(("id" = IdText, Path, description = "Recipe ID.")),
     request_body = RecipeBody,
     responses(
-        (status = 200, body = RecipeView, description = "It is changed."),
-        (status = 201, body = RecipeView, description = "It is new."),
+        (status = 200, body = RecipeView, description = "The recipe existed and was replaced."),
+        (status = 201, body = RecipeView, description = "The recipe was created."),
     ),
 )]
 pub async fn put(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Id(id): Id<RecipeId>,
     Json(body): Json<RecipeBody>,
 ) -> Result<Answer<RecipeView>, Problem> {
     let recipe = body.named(id.clone());
     let before = api.node().with_kitchen(|kitchen| kitchen.recipe(&id).map(RecipeView::of));
     let change = before.map_or("new".to_owned(), |before| changes(&before, &RecipeView::of(&recipe), &["version"]));
-    let reply = api.write(Asked { change, ..asker.asked()? }, Command::PutRecipe { recipe }).await?;
-    let mut answer = api.look(|kitchen, _| kitchen.recipe(&id).map(RecipeView::of)).or(|| no_such(&id))?;
+    let reply =
+        api.write(AuditContext { change, ..requester.context_from_headers()? }, Command::PutRecipe { recipe }).await?;
+    let mut answer = api.read_now(|kitchen, _| kitchen.recipe(&id).map(RecipeView::of)).or(|| no_such(&id))?;
     if reply != Reply::Unchanged && answer.body.version == 1 {
         answer.status = axum::http::StatusCode::CREATED;
     }
     Ok(answer)
 }
 
-/// `GET /v1/kitchen/settings`: the site's settings.
+/// `GET /v1/kitchen/settings`: returns the kitchen's settings.
 #[utoipa::path(
     get,
     path = "/v1/kitchen/settings",
@@ -92,7 +93,9 @@ pub async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<
     api.read(q.consistency, |kitchen, _| kitchen.settings().into()).await
 }
 
-/// `PUT /v1/kitchen/settings`: the settings are replaced whole: a missing one is refused, not reset.
+/// `PUT /v1/kitchen/settings`: replaces all settings of the kitchen.
+///
+/// The request must contain every setting. If one is missing, the request is refused.
 #[utoipa::path(
     put,
     path = "/v1/kitchen/settings",
@@ -103,13 +106,13 @@ pub async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<
 )]
 pub async fn configure(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     Json(body): Json<SettingsBody>,
 ) -> Result<Answer<SettingsBody>, Problem> {
     let before = api.node().with_kitchen(|kitchen| SettingsBody::from(kitchen.settings()));
-    let asked = Asked { change: changes(&before, &body, &[]), ..asker.asked()? };
+    let asked = AuditContext { change: changes(&before, &body, &[]), ..requester.context_from_headers()? };
     api.write(asked, Command::Configure { settings: body.into() }).await?;
-    Ok(api.look(|kitchen, _| kitchen.settings().into()))
+    Ok(api.read_now(|kitchen, _| kitchen.settings().into()))
 }
 
 fn no_such(id: &RecipeId) -> Problem {

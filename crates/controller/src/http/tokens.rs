@@ -1,4 +1,4 @@
-//! Who may use the API: tokens listed, added and revoked by an admin; and who one is oneself.
+//! Lists, adds and revokes API tokens, and shows callers their own access rights.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -13,31 +13,31 @@ use brigade_net::clock::wall_ms;
 use super::Api;
 use super::access::{self, Caller, Mode};
 use super::answer::Answer;
-use super::asker::Asker;
 use super::extract::{Id, Json, Plain, Query, key_of};
 use super::problems::{Kind, Problem};
+use super::requester::Requester;
 use super::views::Items;
 use super::views::token::{AccessView, AddedView, TokenView};
 use super::views::words::TokenRoleWord;
 use brigade_protocol::Id as IdText;
 
-/// A token as an admin asks for it; its id is in the header Idempotency-Key.
+/// A new API token. Its ID is in the `Idempotency-Key` header.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewTokenBody {
-    /// Whose it is: 1 to 48 letters, digits and `_ . @ -`. What is done with it is done by this name.
+    /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. The audit log uses this name.
     #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$", example = "ann")]
     pub(super) name: String,
-    /// What it allows.
+    /// Role of the token. It determines which requests are allowed.
     #[schema(value_type = TokenRoleWord)]
     pub(super) role: Role,
-    /// How long it is good, in milliseconds; for ever if it is missing.
+    /// Time until the token expires, in milliseconds. Default: the token never expires.
     #[serde(default)]
     #[schema(value_type = Option<u64>, minimum = 1_000, maximum = 315_360_000_000_u64)]
     pub(super) life_ms: Option<Millis>,
 }
 
-/// `GET /v1/access`: who this is, and what that allows.
+/// `GET /v1/access`: returns the caller's name, role and access rights.
 #[utoipa::path(
     get,
     path = "/v1/access",
@@ -49,7 +49,7 @@ pub async fn access(State(api): State<Api>, caller: Caller) -> JsonBody<AccessVi
     JsonBody(AccessView::of(&caller, api.sources().access.mode == Mode::Open))
 }
 
-/// `GET /v1/tokens`: without what is kept of them.
+/// `GET /v1/tokens`: lists the API tokens, without their secrets.
 #[utoipa::path(
     get,
     path = "/v1/tokens",
@@ -64,7 +64,10 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
     Ok(read.await?.map(|items| Items { items }))
 }
 
-/// `POST /v1/tokens`: 201 with the token, this once. The same key again: 200 without it.
+/// `POST /v1/tokens`: adds an API token and returns its secret.
+///
+/// The secret is shown only in this response, with status 201. If the request is repeated with the same key, the response has status 200 and contains
+/// no secret.
 #[utoipa::path(
     post,
     path = "/v1/tokens",
@@ -75,12 +78,12 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
         (
             "Idempotency-Key" = IdText,
             Header,
-            description = "An id of the caller's choice, which names the token: the same for every repetition.",
+            description = "Token ID, chosen by the caller. Retries must use the same one.",
         ),
     ),
     responses(
-        (status = 201, body = AddedView, description = "It was added."),
-        (status = 200, body = AddedView, description = "It was there."),
+        (status = 201, body = AddedView, description = "The token was added."),
+        (status = 200, body = AddedView, description = "The token already exists."),
     ),
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::RulesTooOld, Kind::IdempotencyKeyReused,
@@ -88,7 +91,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
 )]
 pub async fn add(
     State(api): State<Api>,
-    asker: Asker,
+    requester: Requester,
     headers: HeaderMap,
     body: Result<Json<NewTokenBody>, Problem>,
 ) -> Result<Response, Problem> {
@@ -96,34 +99,40 @@ pub async fn add(
     let Json(NewTokenBody { name, role, life_ms }) = body?;
     let token = access::draw();
     let new = NewToken { id: id.clone(), name, role, hash: access::hash(&token), life_ms };
-    let asked = asker.asked()?;
+    let asked = requester.context_from_headers()?;
     let actor = asked.actor.clone();
     let reply = api.write(asked, Command::AddToken { new, first: false, actor }).await?;
     let is_added = reply == Reply::Done;
-    let kept = api.look(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
+    let kept = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
     let kept = kept.or(|| brigade_kitchen::Refusal::UnknownToken { token: id.clone() }.into())?;
     let mut answer = kept.map(|kept| AddedView { token: is_added.then_some(token), kept });
     answer.status = if is_added { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = answer.into_response();
-    // Nobody on the way is to keep it.
+    // Proxies and browsers must not store the secret.
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     Ok(response)
 }
 
-/// `DELETE /v1/tokens/{id}`: it is good nowhere any more, as soon as a replica has heard of it.
+/// `DELETE /v1/tokens/{id}`: revokes an API token.
+///
+/// Each replica refuses the token as soon as it has applied the change.
 #[utoipa::path(
     delete,
     path = "/v1/tokens/{id}",
     operation_id = "revoke_token",
     tag = "access",
-    params(("id" = IdText, Path, description = "The token's id.")),
+    params(("id" = IdText, Path, description = "Token ID.")),
     responses((status = 200, body = TokenView)),
     extensions(("x-problems" = json!([Kind::UnknownToken, Kind::LastAdmin]))),
 )]
-pub async fn revoke(State(api): State<Api>, asker: Asker, Id(id): Id<TokenId>) -> Result<Answer<TokenView>, Problem> {
-    let known = api.look(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
+pub async fn revoke(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(id): Id<TokenId>,
+) -> Result<Answer<TokenView>, Problem> {
+    let known = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
     let even_last = api.sources().access.admin.is_some();
-    let asked = asker.asked()?;
+    let asked = requester.context_from_headers()?;
     let actor = asked.actor.clone();
     api.write(asked, Command::RevokeToken { token: id.clone(), even_last, actor }).await?;
     known.or(|| brigade_kitchen::Refusal::UnknownToken { token: id.clone() }.into())

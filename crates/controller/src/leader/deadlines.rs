@@ -1,7 +1,9 @@
-//! Deadlines are state. This only says that some are due; apply decides which.
+//! Proposes an entry when one of the kitchen's deadlines has passed. Deadlines are part of the replicated state, and
+//! the state machine decides which of them are due.
 //!
-//! While the passing of time matters to something, an entry is made every few seconds even if nothing else happens: a replica that was
-//! started or stood still a moment ago knows the kitchen's time from the last entry alone, and may be in charge in the next one.
+//! While a deadline is pending, this task proposes an entry every few seconds even if nothing else happens. A replica
+//! that has just started or resumed after a pause knows the kitchen's time only from the last entry. That entry must be
+//! recent, because this replica may be the next one to take charge.
 
 use std::time::Duration;
 
@@ -10,16 +12,17 @@ use tokio::time::Instant;
 use brigade_kitchen::{Command, Epoch, Kitchen};
 use brigade_replica::RaftNode;
 
-/// The longest sleep: a lost wake-up costs this much.
+/// Maximum time to sleep. This limits the delay after a missed wake-up.
 const SLEEP_MAX: Duration = Duration::from_secs(1);
 
-/// A deadline that stays due after its entry must not fill the log.
+/// Pause after an entry that did not clear its deadline, so that repeated entries do not flood the log.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The longest time without an entry while something has a deadline.
+/// Maximum time without an entry while a deadline is pending.
 const QUIET_MAX: Duration = Duration::from_secs(5);
 
-/// Proposes `DeadlinesDue` whenever the earliest deadline has passed. Ends when a proposal fails: so does the tenure.
+/// Proposes `DeadlinesDue` whenever the earliest deadline has passed. Runs until a proposal fails, which ends the
+/// tenure.
 pub async fn run(node: RaftNode, epoch: Epoch) {
     let mut applied = node.applied_watch();
     let (mut index, mut last_entry) = (*applied.borrow_and_update(), Instant::now());

@@ -1,7 +1,9 @@
-//! What is sent to devices now: `due` picks from the outbox, `Dispatch` publishes.
+//! Decides which messages to send to devices now. `due` selects them, mostly from the outbox, and `serve::dispatch`
+//! publishes them.
 //!
-//! An instruction is sent again every second under the same id until the device's own state reflects it or its time to live ends. A
-//! device is instructed once its own state under this epoch is in; until then it is asked for it. Nobody waits for a dead one.
+//! An instruction is repeated every second under the same ID until the device's state reflects the instruction, or
+//! until the instruction expires. A device receives instructions only after it has reported its state in this epoch.
+//! Before that, it is only asked for its state. Lost devices are skipped until they send heartbeats again.
 
 use brigade_kitchen::{
     After, AttemptId, AttemptState, Device, DeviceId, Epoch, Instruction, InstructionId, Kitchen, Life, Millis, Op,
@@ -11,25 +13,25 @@ use brigade_protocol::{self as protocol, Act, AllCmd, Cmd, TaskStart, ZoneOp};
 
 use super::memory::Memory;
 
-/// How often the same instruction is sent.
+/// Interval between repetitions of an instruction, in milliseconds.
 pub const REPEAT_MS: Millis = 1_000;
 
-/// How often a device is asked for its state or facts.
+/// Minimum interval between two requests for a device's state or facts, in milliseconds.
 pub const ASK_MS: Millis = 400;
 
-/// Questions of a tenure are numbered from here, so that they never share an id with an instruction of the log.
+/// Smallest `n` in the ID of a message that does not come from the log. It is so high that these IDs never collide with
+/// the IDs of instructions.
 const QUESTIONS_FROM: u32 = 1 << 24;
 
 /// One message to a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outgoing {
-    /// To whom.
     pub device: DeviceId,
-    /// What.
     pub cmd: Cmd,
 }
 
-/// What is to be sent now. `now` is kitchen time, `mono` is this machine's CLOCK_BOOTTIME, both in milliseconds.
+/// Returns the messages to send now. `now` is the kitchen time and `mono` is this machine's CLOCK_BOOTTIME, both in
+/// milliseconds.
 pub fn due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, now: Millis, mono: Millis) -> Vec<Outgoing> {
     if kitchen.epoch() != epoch {
         return Vec::new();
@@ -66,7 +68,7 @@ fn is_due(kitchen: &Kitchen, instruction: &Instruction, epoch: Epoch, now: Milli
     }
 }
 
-/// Devices that must show their state or say who they are.
+/// Returns requests for devices to report their state or facts.
 fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Millis) -> Vec<Outgoing> {
     let mut questions: Vec<(DeviceId, u64, protocol::Op)> = Vec::new();
     for device in kitchen.devices().filter(|d| d.standing != Standing::Retired) {
@@ -99,9 +101,10 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
     outgoing
 }
 
-/// Holds and resumes of zones that have not been said yet: a fast path, as each lease answer tells the same a heartbeat later.
+/// Returns the zone holds and resumes that have not been published in this tenure. Publishing them only saves time,
+/// because the next lease for each device contains the same information.
 ///
-/// A zone whose name is no id has no device in it.
+/// Zones whose names are not valid IDs are skipped, because no device can be in them.
 pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<AllCmd> {
     if kitchen.epoch() != epoch {
         return Vec::new();
@@ -118,7 +121,7 @@ pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<Al
     changed
 }
 
-/// The id of something that a tenure says on its own account.
+/// Returns the ID for a message that does not come from the log.
 fn next_question(kitchen: &Kitchen, memory: &mut Memory) -> InstructionId {
     memory.questions += 1;
     InstructionId { index: kitchen.meta().index, n: QUESTIONS_FROM + memory.questions }
@@ -136,7 +139,7 @@ fn question(
     Outgoing { device, cmd: Cmd { id, boot, epoch, idx, ttl_ms: REPEAT_MS, op } }
 }
 
-/// The instruction as its device reads it.
+/// Converts an instruction to the device protocol.
 pub fn to_cmd(instruction: &Instruction, epoch: Epoch, ttl_ms: Millis) -> Cmd {
     let op = match &instruction.op {
         Op::Start(task) => protocol::Op::TaskStart(to_task(task)),
@@ -186,11 +189,13 @@ fn to_params(params: &Params) -> protocol::Params {
     }
 }
 
-/// Texts of the kitchen that are ids on the wire: names of recipes and tasks, which are ids by construction, and programs, which a
-/// person typed: what is no id there is spelt with dashes.
+/// Converts a name from the kitchen's state to an ID for the device protocol. Names of recipes and tasks are always
+/// valid IDs. Names of oven programs are entered by people, so characters that are not allowed in IDs are replaced with
+/// dashes.
 fn wire_id(text: &str) -> protocol::Id {
     text.parse().unwrap_or_else(|_| {
-        let spelt: String = text.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).take(48).collect();
-        spelt.parse().unwrap_or_else(|_| "unnamed".parse().expect("a word is an id"))
+        let sanitized: String =
+            text.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).take(48).collect();
+        sanitized.parse().unwrap_or_else(|_| "unnamed".parse().expect("this word is a valid ID"))
     })
 }

@@ -1,7 +1,8 @@
-//! What devices say becomes commands: `read` turns a payload into what it means, `Tenure` proposes it. A message is acknowledged to the
-//! broker after the commit, so what a dying node had not recorded is delivered again or asked for.
+//! Converts messages from devices into commands. `read` interprets a payload, and `serve::intake` proposes the command.
+//! A message is acknowledged to the broker only after its command is committed. If the node crashes before that, the
+//! broker delivers the message again, or the next node in charge asks the device for its state.
 //!
-//! Retained messages prove nothing: they may be of any age. They prompt a question and nothing else.
+//! Retained messages from devices are ignored, because they can be arbitrarily old.
 
 use brigade_kitchen::recipe::SPAN_MS_MAX;
 use brigade_kitchen::{self as kitchen, Ages, Command, DeviceId, Kitchen, Life, Millis, Report, Rules, TaskState};
@@ -9,20 +10,21 @@ use brigade_protocol::{self as protocol, ConnState, Heartbeat, Message, State, T
 
 use super::memory::{Memory, Pulse};
 
-/// What a message means to a tenure.
+/// How the node in charge must handle a message.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Meaning {
-    /// A heartbeat: answer it.
+    /// A heartbeat, to which the node in charge responds with a start lease.
     Beat(DeviceId, Heartbeat),
-    /// Something to be recorded through the log.
+    /// A command that must be recorded in the log.
     Record(Command),
-    /// Nothing to be done, besides what `memory` has noted.
+    /// Nothing more to do. `memory` is already up to date.
     Nothing,
-    /// Somebody says who is in charge.
+    /// A message that says which node is in charge.
     Leader(protocol::Leader),
 }
 
-/// Reads one message. `mono` is this machine's CLOCK_BOOTTIME in milliseconds, `link` the broker that it came from.
+/// Interprets one message. `mono` is this machine's CLOCK_BOOTTIME in milliseconds, and `link` is the index of the
+/// broker that delivered the message.
 pub fn read(
     kitchen: &Kitchen,
     memory: &mut Memory,
@@ -51,15 +53,17 @@ pub fn read(
         Message::State(state) => read_state(kitchen, memory, device, &state, mono),
         Message::Facts(facts) => read_facts(kitchen, memory, device, &facts),
         Message::Conn(conn) => read_conn(memory, device, &conn),
-        // The verdict itself is the result of the inspection, in the camera's state.
+        // The camera also reports the verdict in its state, as the result of the inspection.
         Message::Observation(_) => Meaning::Nothing,
         Message::Lease(_) | Message::Cmd(_) | Message::AllCmd(_) | Message::Leader(_) => Meaning::Nothing,
     })
 }
 
-/// A state is recorded when something changed that matters: progress in percent and telemetry alone do not.
+/// Records a state if something important has changed. If only the progress or the telemetry has changed, nothing is
+/// recorded.
 fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: &State, mono: Millis) -> Meaning {
-    // A stranger must first say what it is: its heartbeats have it asked.
+    // An unknown device must first report its facts. The controller asks for them when it receives the device's
+    // heartbeats.
     if kitchen.device(device).is_none() {
         return Meaning::Nothing;
     }
@@ -86,7 +90,8 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     Meaning::Record(Command::RecordReport { device: device.clone(), report })
 }
 
-/// Adds to a report how long ago each task began and ended: by the device's clock, or the longest possible time.
+/// Adds ages to the tasks in a report: the time since each task began, and the time since it ended. If the device does
+/// not report these times, the longest possible ages are assumed.
 fn with_ages(report: Report, state: &State, pulse: Option<&Pulse>, mono: Millis) -> Report {
     let pulse = pulse.filter(|pulse| pulse.boot == report.boot);
     let longest_ms = pulse.and_then(|pulse| pulse.known_ms).map_or(SPAN_MS_MAX, |at| mono.saturating_sub(at));
@@ -94,7 +99,7 @@ fn with_ages(report: Report, state: &State, pulse: Option<&Pulse>, mono: Millis)
     let aged = |task: kitchen::TaskReport| {
         match task.state {
             TaskState::Running | TaskState::Paused | TaskState::Finished | TaskState::Failed => {}
-            // It may never have begun.
+            // These tasks may never have begun.
             TaskState::Waiting | TaskState::Cancelled | TaskState::Expired => return task,
         }
         let (name, number) = (task.attempt.task.to_string(), task.attempt.number);
@@ -121,8 +126,9 @@ fn read_facts(kitchen: &Kitchen, memory: &Memory, device: &DeviceId, facts: &pro
     Meaning::Record(Command::RecordFacts { device: device.clone(), boot, facts })
 }
 
-/// A goodbye or a will: the device is suspect until its next heartbeat. A will counts when it is of the present connection: an older one
-/// can arrive after a newer birth.
+/// Records whether the device is connected. After an offline message or a will message, the device is suspect until its
+/// next heartbeat. A will message is ignored unless it belongs to the current connection, because the will message of
+/// an older connection can arrive after a newer birth message.
 fn read_conn(memory: &mut Memory, device: &DeviceId, conn: &protocol::Conn) -> Meaning {
     let known = memory.connections.get(device).copied();
     let is_gone = match conn.st {
@@ -139,13 +145,14 @@ fn read_conn(memory: &mut Memory, device: &DeviceId, conn: &protocol::Conn) -> M
     Meaning::Nothing
 }
 
-/// True when somebody's word about who is in charge is older than `epoch`, or takes it back: ours replaces it where it stands.
-pub fn is_to_be_contradicted(said: &protocol::Leader, epoch: kitchen::Epoch) -> bool {
+/// Returns true if this node, which is in charge in `epoch`, must replace a leader message with its own. This is the
+/// case if the message is from an earlier epoch, or says that `epoch` is over.
+pub fn is_outdated_leader_message(said: &protocol::Leader, epoch: kitchen::Epoch) -> bool {
     let ours = said.epoch == epoch && said.st == protocol::LeaderState::Up;
     said.epoch <= epoch && !ours
 }
 
-/// Facts as the kitchen keeps them. Actions that this release does not know are left out.
+/// Converts facts to the kitchen's format. Actions that this release does not know are omitted.
 pub fn to_facts(facts: &protocol::Facts) -> kitchen::Facts {
     let action = |a: &protocol::ActionFacts| {
         Some(kitchen::ActionFact { action: a.name.known()?, typ_ms: a.typ_ms, max_ms: a.max_ms })

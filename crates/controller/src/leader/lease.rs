@@ -1,7 +1,10 @@
-//! The two leases of a tenure. The quorum lease: a majority answered lately, so no other node can be in charge. The start lease: the
-//! answer to a heartbeat, naming what the device may start now.
+//! The two leases of a tenure. The quorum lease proves that a majority responded recently, so no other node can be in
+//! charge. A start lease is the response to a device's heartbeat, and lists the instructions that the device may start
+//! now.
 //!
-//! An answer is given only while the quorum lease is valid, and is remembered before it is sent: a proof by time counts from it.
+//! A start lease is granted only while the quorum lease is valid. Before it is sent, the current time is recorded for
+//! each instruction that it lists. From these times, the kitchen calculates the latest time at which the attempts on a
+//! lost device can have ended.
 
 use brigade_kitchen::{DeviceId, Epoch, Instruction, Kitchen, Millis, Op};
 use brigade_protocol::{Heartbeat, Lease};
@@ -9,7 +12,7 @@ use brigade_replica::RaftNode;
 
 use super::memory::Memory;
 
-/// Whether this node still has its majority.
+/// The quorum lease, which is valid while a majority responds to this node.
 #[derive(Clone)]
 pub struct QuorumLease {
     node: RaftNode,
@@ -17,20 +20,22 @@ pub struct QuorumLease {
 }
 
 impl QuorumLease {
-    /// A lease that holds while the last acknowledgement of a majority is at most this old.
+    /// Creates a lease that is valid for `age_ms_max` milliseconds after each acknowledgement by a majority.
     pub fn new(node: RaftNode, age_ms_max: u64) -> Self {
         Self { node, age_ms_max }
     }
 
-    /// True while no other node can have been elected.
+    /// Returns true while no other node can have been elected.
     pub fn holds(&self) -> bool {
         self.node.is_leading() && self.node.quorum_age_ms().is_some_and(|age| age <= self.age_ms_max)
     }
 }
 
-/// The answer to a heartbeat: which instructions this device may start. None: it gets no lease now.
+/// Returns the start lease for a heartbeat, which lists the instructions that the device may start. Returns None if the
+/// device must not get a lease now.
 ///
-/// `now` is kitchen time. What is named here is put into `memory.named` before anybody can send the answer.
+/// `now` is the kitchen time. It is recorded in `memory.named` for each listed instruction before the caller can send
+/// the lease.
 pub fn answer(
     kitchen: &Kitchen,
     memory: &mut Memory,
@@ -56,8 +61,10 @@ pub fn answer(
     Some(Lease { boot: heartbeat.boot, seq: heartbeat.seq, epoch, l_ms, held: kitchen.is_held(device), open })
 }
 
-/// An attempt of the device is overdue: the entry that may call it stuck is on its way through the log, and proofs by time count from
-/// that entry's time. What was named after it could start after its proof.
+/// Returns true if one of the device's attempts is overdue. The device must then get no more instructions. An entry
+/// that declares the device stuck may already have been proposed. From that entry's time, the kitchen calculates the
+/// latest time at which the device's attempts can have ended. An instruction in a later lease could still be running
+/// after that time.
 fn is_overdue(kitchen: &Kitchen, device: &DeviceId, now: Millis) -> bool {
     kitchen.attempts().any(|a| a.device == *device && a.due_at.is_some_and(|at| at <= now))
 }

@@ -1,6 +1,9 @@
-//! Connections to the brokers, one each, with a queue each. Every replica has them, so that a new tenure can speak at once; one that is
-//! not in charge listens and publishes nothing. They belong to a tenure from when it begins, and end with it: a lost connection drops its
-//! client and queue, and a fresh one is filled from the outbox, so nothing queued can speak for a former leader.
+//! Connections to the brokers. Each broker has its own connection and queue.
+//!
+//! Every replica keeps these connections open, so that it can publish immediately when it takes charge. A replica that
+//! is not in charge only listens. When a tenure ends, its connections are closed. When a connection is lost, its client
+//! and queue are dropped, and the messages for the next connection come from the outbox. This ensures that no queued
+//! message from a former leader is sent later.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,33 +21,32 @@ use brigade_protocol::{Leader, LeaderState, Payload, Topic, controller_filters, 
 
 use super::Options;
 
-/// A message, the link that it came by, and the publisher that acknowledges it.
+/// A received message, with its broker and a publisher that can acknowledge it.
 pub struct Inbound {
-    /// Which broker, by its place in the configuration.
+    /// Index of the broker, in the order of the configuration.
     pub link: usize,
-    /// What came.
     pub message: Message,
-    /// Acknowledges it, on the connection that it came by.
+    /// Publisher of the connection that delivered the message.
     pub publisher: Publisher,
 }
 
 impl Inbound {
-    /// Tells the broker that what the message says is safe.
+    /// Acknowledges the message to the broker. If the message must be recorded, this must happen first, because the
+    /// broker does not deliver acknowledged messages again.
     pub fn acknowledge(&self) {
         if self.message.wants_ack()
             && let Err(error) = self.publisher.ack(&self.message)
         {
-            debug!(%error, "A message could not be acknowledged; the broker delivers it again");
+            debug!(%error, "Could not acknowledge a message. The broker will deliver it again");
         }
     }
 }
 
-/// One broker.
+/// The connection to one broker.
 pub struct Link {
-    /// Its address.
     pub url: String,
     publisher: Mutex<Option<Publisher>>,
-    /// CLOCK_BOOTTIME of the SUBACK; 0 while there is no connection.
+    /// Time when the SUBACK arrived, in milliseconds (CLOCK_BOOTTIME). 0 while there is no connection.
     subscribed_at: AtomicU64,
 }
 
@@ -53,7 +55,8 @@ impl Link {
         Self { url: url.to_owned(), publisher: Mutex::new(None), subscribed_at: AtomicU64::new(0) }
     }
 
-    /// When the broker granted the subscriptions of the present connection; None without one.
+    /// Returns the time when the broker confirmed the subscriptions of the current connection. None while there is no
+    /// connection.
     pub fn subscribed_at(&self) -> Option<u64> {
         Some(self.subscribed_at.load(Ordering::Acquire)).filter(|at| *at > 0)
     }
@@ -62,22 +65,22 @@ impl Link {
         self.publisher.lock().clone()
     }
 
-    fn up(&self, publisher: Publisher) {
+    fn set_connected(&self, publisher: Publisher) {
         *self.publisher.lock() = Some(publisher);
         self.subscribed_at.store(boottime_ms().max(1), Ordering::Release);
     }
 
-    fn down(&self) {
+    fn set_disconnected(&self) {
         self.subscribed_at.store(0, Ordering::Release);
         self.publisher.lock().take();
     }
 }
 
-/// All brokers.
+/// The connections to all brokers.
 pub struct Links {
     links: Vec<Link>,
     options: Arc<Options>,
-    /// Who is in charge, once we are: said on every connection, those to come included.
+    /// The leader message of this tenure. It is also published on each new connection.
     announcement: Mutex<Option<Publication>>,
 }
 
@@ -87,34 +90,35 @@ impl Links {
         Self { links, options, announcement: Mutex::new(None) }
     }
 
-    /// Each broker.
     pub fn iter(&self) -> impl Iterator<Item = &Link> {
         self.links.iter()
     }
 
-    /// When the latest connection was granted its subscriptions; None on no broker.
+    /// Returns the time when the subscriptions of the most recent connection were confirmed. None if no broker is
+    /// connected.
     pub fn subscribed_at(&self) -> Option<u64> {
         self.links.iter().filter_map(Link::subscribed_at).max()
     }
 
-    /// Publishes to the broker where the device was heard, or to all. False if no broker took it.
+    /// Publishes to the broker with the index `link`, or to all brokers if `link` is None or not connected. Returns
+    /// false if the message could not be sent to any broker.
     pub fn publish(&self, link: Option<usize>, publication: &Publication) -> bool {
         let preferred = link.and_then(|n| self.links.get(n)).and_then(Link::publisher);
         let publishers = match preferred {
             Some(publisher) => vec![publisher],
             None => self.links.iter().filter_map(Link::publisher).collect(),
         };
-        let mut taken = false;
+        let mut sent = false;
         for publisher in publishers {
             match publisher.publish(publication.clone()) {
-                Ok(()) => taken = true,
-                Err(error) => debug!(%error, "A broker did not take a message; it is sent again"),
+                Ok(()) => sent = true,
+                Err(error) => debug!(%error, "Could not send a message to a broker"),
             }
         }
-        taken
+        sent
     }
 
-    /// Says on every broker who is in charge, or no longer is.
+    /// Publishes a leader message on every broker. The message says whether this node is in charge.
     pub fn announce(&self, epoch: Epoch, st: LeaderState) {
         let brokers = self.options.brokers.clone();
         let leader = Leader { epoch, node: self.options.node, st, brokers };
@@ -143,21 +147,20 @@ impl Links {
     }
 }
 
-/// Messages that may wait between the connections and their reader; beyond it the brokers are held back.
+/// Maximum number of received messages waiting in the queue. When the queue is full, the brokers must wait.
 const INBOX: usize = 1_024;
 
-/// Running connections. Dropping them closes them, with everything that they had not sent.
+/// Open connections to the brokers. Dropping this value closes them and discards all unsent messages.
 pub struct Connections {
-    /// The links.
     pub links: Arc<Links>,
-    /// What comes in.
+    /// Received messages.
     pub inbox: mpsc::Receiver<Inbound>,
-    /// Keeps the links connected.
+    /// Tasks that keep the links connected.
     _tasks: JoinSet<()>,
 }
 
 impl Connections {
-    /// Connects to every broker, and again whenever a connection is lost.
+    /// Connects to every broker, and reconnects whenever a connection is lost.
     pub fn open(options: &Arc<Options>) -> Self {
         let links = Arc::new(Links::new(options.clone()));
         let (sender, inbox) = mpsc::channel(INBOX);
@@ -169,34 +172,35 @@ impl Connections {
     }
 }
 
-/// Keeps one link connected until it is dropped. What comes in goes to `inbox`, which is bounded: a slow reader is felt by the broker.
+/// Keeps one link connected until this future is dropped. Received messages go to `inbox`. The queue is bounded, so
+/// that a slow reader slows down the broker instead of filling the memory.
 async fn run(links: Arc<Links>, link: usize, inbox: mpsc::Sender<Inbound>) {
     let mut pause = Duration::from_millis(20);
     loop {
         match Client::connect(links.mqtt_options(link)) {
             Ok(client) => {
-                if attend(&links, link, client, &inbox).await {
+                if serve_connection(&links, link, client, &inbox).await {
                     pause = Duration::from_millis(20);
                 }
             }
-            Err(error) => warn!(%error, "Broker {} can't be used", links.links[link].url),
+            Err(error) => warn!(%error, "Can't connect to broker {}", links.links[link].url),
         }
-        links.links[link].down();
+        links.links[link].set_disconnected();
         tokio::time::sleep(pause).await;
         pause = (2 * pause).min(Duration::from_millis(500));
     }
 }
 
-/// Serves one connection until it ends. True if it ever stood.
-async fn attend(links: &Links, number: usize, mut client: Client, inbox: &mpsc::Sender<Inbound>) -> bool {
+/// Serves one connection until it ends. Returns true if the broker confirmed its subscriptions.
+async fn serve_connection(links: &Links, number: usize, mut client: Client, inbox: &mpsc::Sender<Inbound>) -> bool {
     let link = &links.links[number];
-    let mut stood = false;
+    let mut was_subscribed = false;
     while let Some(event) = client.events.next().await {
         match event {
             Event::Connected { .. } => {}
             Event::Subscribed => {
-                stood = true;
-                link.up(client.publisher.clone());
+                was_subscribed = true;
+                link.set_connected(client.publisher.clone());
                 info!(broker = %link.url, "Connected to broker {}", link.url);
                 if let Some(announcement) = links.announcement() {
                     let _ = client.publisher.publish(announcement);
@@ -205,15 +209,15 @@ async fn attend(links: &Links, number: usize, mut client: Client, inbox: &mpsc::
             Event::Message(message) => {
                 let inbound = Inbound { link: number, message, publisher: client.publisher.clone() };
                 if inbox.send(inbound).await.is_err() {
-                    return stood;
+                    return was_subscribed;
                 }
             }
             Event::Ended(error) => {
-                if stood {
-                    warn!(broker = %link.url, %error, "The connection to broker {} ended", link.url);
+                if was_subscribed {
+                    warn!(broker = %link.url, %error, "Lost the connection to broker {}", link.url);
                 }
             }
         }
     }
-    stood
+    was_subscribed
 }

@@ -1,78 +1,82 @@
-//! What a tenure remembers of devices and of what it said. Lost with the tenure: whatever matters is in the kitchen.
+//! Data about devices and sent messages that the node in charge keeps only in memory. It is discarded when the tenure
+//! ends. All persistent data is in the kitchen's state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_kitchen::{Command, DeviceId, Facts, InstructionId, Millis, Report};
 use brigade_protocol::Heartbeat;
 
-/// So many devices are remembered: a broker full of strangers must not fill this memory.
+/// Maximum number of devices to remember, so that a flood of unknown devices can't fill the memory.
 pub const DEVICES_MAX: usize = 1_000;
 
-/// A device's pulse, as this node hears it.
+/// Data from the latest heartbeats that this node has received from a device.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Pulse {
-    /// When it was last heard, on this machine's CLOCK_BOOTTIME.
+    /// Time when the last heartbeat arrived, in milliseconds (this machine's CLOCK_BOOTTIME).
     pub heard_ms: Millis,
-    /// Its life.
+    /// Boot ID, which the device chooses at random when it powers up.
     pub boot: u64,
-    /// The broker that it was heard on, by its place in the configuration.
+    /// Index of the broker that delivered the heartbeat, in the order of the configuration.
     pub link: usize,
-    /// The revision that its last heartbeat named.
+    /// Revision of the device's state, according to its last heartbeat.
     pub rev: u64,
-    /// Its will arrived after the last heartbeat.
+    /// True if the device's will message has arrived since its last heartbeat.
     pub will_arrived: bool,
-    /// Its uptime when it was last heard, in milliseconds: the highest that its heartbeats prove, since a heartbeat can only be late.
+    /// The device's uptime when its last heartbeat arrived, in milliseconds. The uptime in a delayed heartbeat is too
+    /// low, so a higher value is used if it can be calculated from an earlier heartbeat.
     pub up_ms: Millis,
-    /// When it last named a revision that this tenure has proposed: what is new in a report came to pass after that.
+    /// Time of the last heartbeat that showed no new state, because its revision had already been proposed in this
+    /// tenure. All changes in a newer revision happened after that time.
     pub known_ms: Option<Millis>,
 }
 
 impl Pulse {
-    /// What this heartbeat says, heard on this link at this moment of CLOCK_BOOTTIME, after what was heard before.
+    /// Combines a heartbeat with the previous `Pulse` of the same device. `heard_ms` is the time when the heartbeat
+    /// arrived (CLOCK_BOOTTIME).
     pub fn of(beat: &Heartbeat, link: usize, heard_ms: Millis, before: Option<&Self>) -> Self {
         let before = before.filter(|before| before.boot == beat.boot);
-        // Clocks differ by 1 % at most.
+        // The clocks of the node and the device run at rates that differ by at most 1%.
         let proven = |before: &Self| before.up_ms.saturating_add(heard_ms.saturating_sub(before.heard_ms) * 99 / 100);
         let up_ms = before.map_or(0, proven).max(beat.up_ms);
         let known_ms = before.and_then(|before| before.known_ms);
         Self { heard_ms, boot: beat.boot, link, rev: beat.rev, will_arrived: false, up_ms, known_ms }
     }
 
-    /// Its uptime at a moment of CLOCK_BOOTTIME.
+    /// Returns the device's uptime at the time `mono` (CLOCK_BOOTTIME).
     pub fn up_at(&self, mono: Millis) -> Millis {
         self.up_ms.saturating_add(mono.saturating_sub(self.heard_ms))
     }
 }
 
-/// What a tenure remembers.
 #[derive(Clone, Debug, Default)]
 pub struct Memory {
-    /// Devices that were heard.
+    /// Latest `Pulse` of each device.
     pub pulses: BTreeMap<DeviceId, Pulse>,
-    /// When an instruction was last sent.
+    /// Time when each instruction was last sent (CLOCK_BOOTTIME).
     pub sent: BTreeMap<InstructionId, Millis>,
-    /// When a device was last asked for its state or facts.
+    /// Time when each device was last asked for its state or facts (CLOCK_BOOTTIME).
     pub asked: BTreeMap<DeviceId, Millis>,
-    /// When a lease last named an instruction, in kitchen time.
+    /// Kitchen time when a lease last listed each instruction.
     pub named: BTreeMap<InstructionId, Millis>,
-    /// Devices that get no lease: they are about to be judged.
+    /// Devices that get no leases, because they were judged lost and are not live again yet.
     pub withheld: BTreeSet<DeviceId>,
-    /// Devices that were judged lost, and nobody knows yet whether that is on record.
+    /// Devices that were judged lost, although the log may not contain this verdict yet.
     pub unsettled: BTreeSet<DeviceId>,
-    /// Facts that were refused: the same ones are not proposed again.
+    /// Facts that the kitchen refused, for each device. They are not proposed again.
     pub refused: BTreeMap<DeviceId, Facts>,
-    /// The last report of each device that was proposed.
+    /// Last proposed report from each device.
     pub reports: BTreeMap<DeviceId, Report>,
-    /// Connection counters of devices, to tell an older will from the present one: boot and number.
+    /// Boot ID and number of each device's current connection, to recognize will messages from older connections.
     pub connections: BTreeMap<DeviceId, (u64, u64)>,
-    /// Zones that this tenure has said are on hold.
+    /// Zones on hold, as last published in this tenure.
     pub held_zones: BTreeSet<String>,
-    /// Numbers what this tenure asks on its own account.
+    /// Number of messages in this tenure that did not come from the log. Each of these messages gets the next number as
+    /// part of its ID.
     pub questions: u32,
 }
 
 impl Memory {
-    /// True for a device that is remembered, and for another one while there is room.
+    /// Returns true if the device is already known, or if there is room for another device.
     pub fn has_room_for(&self, device: &DeviceId) -> bool {
         let known = |map: usize, has: bool| has || map < DEVICES_MAX;
         known(self.pulses.len(), self.pulses.contains_key(device))
@@ -80,7 +84,7 @@ impl Memory {
             && known(self.refused.len(), self.refused.contains_key(device))
     }
 
-    /// A device is heard. Its state of this revision has been proposed, or is still to come.
+    /// Records a heartbeat, and whether the state revision in it has already been proposed.
     pub fn note_pulse(&mut self, device: &DeviceId, beat: &Heartbeat, link: usize, mono: Millis) {
         let mut pulse = Pulse::of(beat, link, mono, self.pulses.get(device));
         if self.reports.get(device).is_some_and(|report| report.boot == beat.boot && report.rev >= beat.rev) {
@@ -89,7 +93,8 @@ impl Memory {
         self.pulses.insert(device.clone(), pulse);
     }
 
-    /// What was refused is not on record: a report is asked for again, facts must be others.
+    /// Records that the kitchen refused a command. If it was a report, the device is asked for its state again. Refused
+    /// facts are not proposed again unless they change.
     pub fn refuse(&mut self, command: Command) {
         match command {
             Command::RecordReport { device, .. } => {
@@ -102,7 +107,7 @@ impl Memory {
         }
     }
 
-    /// Forgets what is no longer in the outbox.
+    /// Forgets instructions that are no longer open.
     pub fn forget_except(&mut self, is_open: impl Fn(&InstructionId) -> bool) {
         self.sent.retain(|id, _| is_open(id));
         self.named.retain(|id, _| is_open(id));

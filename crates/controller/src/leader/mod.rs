@@ -1,14 +1,17 @@
-//! In charge: what the one node does that may instruct devices. Waits until this replica leads, takes charge through the log, serves
-//! until that ends, hands over, and waits again.
+//! Does the work of the node in charge, which is the only node that may instruct devices. Each node waits until its
+//! replica is the leader, takes charge through the log, serves until the tenure ends, hands over leadership, and waits
+//! again.
 //!
-//! Nothing here trusts that it leads: the log says who is in charge (`take_charge`), the quorum lease is checked before each
-//! publish and each lease answer, and every entry of a tenure carries its epoch. What decides is in plain functions that a
-//! simulation drives too: `dispatch::due`, `lease::answer`, `monitor::judge`, `intake::read`.
+//! This code never assumes that this node is still the leader. The log determines which node is in charge
+//! (`take_charge`). The quorum lease is checked before each message is published. Every entry of a tenure carries the
+//! tenure's epoch. Decisions are made in pure functions that the simulation also calls: `dispatch::due`,
+//! `lease::answer`, `monitor::judge`, `intake::read`.
 
 pub mod backend_sync;
 pub mod deadlines;
 pub mod dispatch;
-mod furnish;
+pub mod heartbeats;
+mod initial_setup;
 pub mod intake;
 pub mod lease;
 pub mod link;
@@ -21,7 +24,6 @@ mod status;
 pub mod tenure;
 #[cfg(test)]
 mod tests;
-pub mod witness;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,125 +39,129 @@ use brigade_replica::{RaftNode, Sideline, TransferError};
 
 use link::Connections;
 
+pub use heartbeats::HeartbeatRecorder;
 pub use status::{BackendStatus, BrokerStatus, Status};
 pub use tenure::{EndOfTenure, Tenure};
-pub use witness::Witness;
 
-/// What a node needs to know to be in charge.
+/// Options for this node's tenures.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The kitchen's name: part of every topic.
+    /// Name of the kitchen, which is part of every topic.
     pub kitchen: protocol::Id,
-    /// This node.
     pub node: NodeId,
-    /// Bootstrap or restore of the cluster; raised when devices obey another controller.
+    /// Upper bits of every epoch. Operators increase this number after a restore, or when a new cluster takes over
+    /// existing devices, because devices refuse lower epochs.
     pub incarnation: u32,
-    /// `mqtt://host:port` of every broker that devices may use.
+    /// URLs of all brokers that devices may use, such as `mqtt://host:port`.
     pub brokers: Vec<String>,
-    /// User name and password at the brokers.
+    /// User name and password for the brokers.
     pub credentials: Option<(String, String)>,
-    /// How brokers are reached.
+    /// TLS settings for connections to brokers.
     pub broker_dialer: Dialer,
-    /// How other replicas are reached, to ask what they hear.
+    /// TLS settings for requests to other replicas, which report the devices that they hear from.
     pub peer_dialer: Dialer,
-    /// How old the last acknowledgement of a majority may be, in milliseconds: the smallest election timeout.
+    /// Length of the quorum lease, in milliseconds. This is the minimum election timeout.
     pub quorum_lease_ms: u64,
     /// The main backend, if the kitchen has one.
     pub backend: Option<backend_sync::Options>,
-    /// What a new kitchen starts with.
+    /// Recipes for a new kitchen.
     pub menu: Vec<Recipe>,
-    /// What a new kitchen starts with.
+    /// Settings for a new kitchen.
     pub settings: Settings,
-    /// No oven bakes longer than this, in milliseconds, while this node is in charge.
+    /// Maximum baking time while this node is in charge, in milliseconds.
     pub bake_ms_max: Millis,
 }
 
-/// An operator's wish that this node hands over.
+/// An operator's request for this node to hand over leadership.
 #[derive(Debug)]
-pub struct Wish {
-    /// To this node; None to whoever has stored most.
+pub struct HandOverRequest {
+    /// The node that should take charge next. None: the replica with the most complete log.
     pub to: Option<NodeId>,
-    /// Who leads now, or why leadership stayed.
+    /// Receives the new leader, or the reason why the transfer failed.
     pub answer: oneshot::Sender<Result<NodeId, TransferError>>,
 }
 
-/// How long a node that leads and could not take charge waits before it tries again.
+/// Pause before this node tries again to take charge.
 const RETRY: Duration = Duration::from_millis(50);
 
-/// Runs until `stop`: takes charge whenever this replica leads, and hands over when it ends.
+/// Runs until `stop` is cancelled. Takes charge whenever this replica is the leader, and hands over leadership when the
+/// tenure ends.
 pub async fn run(
     options: Arc<Options>,
     node: RaftNode,
-    witness: Arc<Witness>,
+    recorder: Arc<HeartbeatRecorder>,
     status: Arc<watch::Sender<Status>>,
-    mut wishes: mpsc::Receiver<Wish>,
+    mut requests: mpsc::Receiver<HandOverRequest>,
     stop: CancellationToken,
 ) {
     if node.sideline() == Some(Sideline::Witness) {
-        return stand_by(&node, &mut wishes, &stop).await;
+        return run_witness(&node, &mut requests, &stop).await;
     }
     let mut leading = node.watch_status();
     let mut connections = Connections::open(&options);
     while !stop.is_cancelled() {
-        witness.use_links(connections.links.clone());
+        recorder.use_links(connections.links.clone());
         tokio::select! {
             () = stop.cancelled() => break,
-            () = witness.listen(&mut connections) => break,
-            Some(wish) = wishes.recv(), if !node.is_leading() || node.sideline().is_some() => {
-                let _ = wish.answer.send(Err(TransferError::NotLeader));
+            () = recorder.listen(&mut connections) => break,
+            Some(request) = requests.recv(), if !node.is_leading() || node.sideline().is_some() => {
+                let _ = request.answer.send(Err(TransferError::NotLeader));
                 continue;
             }
-            () = sideline(&node) => continue,
+            () = handle_sideline(&node) => continue,
             led = leading.wait_for(|_| node.is_leading() && node.sideline().is_none()) => if led.is_err() { break },
         }
-        let (taker, ears, shown) = (node.clone(), witness.clone(), status.clone());
-        let mut tenure = match Tenure::take_charge(options.clone(), taker, ears, shown, connections).await {
-            Ok(tenure) => tenure,
-            Err((error, kept)) => {
-                warn!(%error, "This node leads and could not take charge; it tries again");
-                connections = kept;
-                tokio::time::sleep(RETRY).await;
-                continue;
-            }
-        };
+        let (replica, heartbeats, tenure_status) = (node.clone(), recorder.clone(), status.clone());
+        let mut tenure =
+            match Tenure::take_charge(options.clone(), replica, heartbeats, tenure_status, connections).await {
+                Ok(tenure) => tenure,
+                Err((error, kept)) => {
+                    warn!(%error, "This node is the leader but could not take charge. It will try again");
+                    connections = kept;
+                    tokio::time::sleep(RETRY).await;
+                    continue;
+                }
+            };
         let epoch = tenure.epoch();
         info!(%epoch, "Node {} is in charge", options.node);
-        let end = tenure.serve(&stop, &mut wishes).await;
-        info!(%epoch, "The tenure of node {} ends: {end}", options.node);
+        let end = tenure.serve(&stop, &mut requests).await;
+        info!(%epoch, "The tenure of node {} ended: {end}", options.node);
         tenure.hand_over(end).await;
         connections = Connections::open(&options);
     }
 }
 
-/// How often a node on the sideline looks whether it leads.
-const SIDELINE_LOOK: Duration = Duration::from_millis(50);
+/// Interval at which a sidelined node checks whether it is the leader.
+const SIDELINE_CHECK: Duration = Duration::from_millis(50);
 
-/// Returns when this node stands otherwise towards being in charge than before, or has tried to hand leadership back.
-async fn sideline(node: &RaftNode) {
+/// Waits until this node becomes sidelined, or until it is no longer sidelined. If it becomes the leader while it is
+/// sidelined, tries to hand leadership back and returns.
+async fn handle_sideline(node: &RaftNode) {
     let mut own = node.watch_sideline();
     let before = node.sideline();
     if before.is_none() {
-        // An error means that the replica has stopped: so will whoever waits for this.
+        // An error means that the replica has stopped. The caller then stops too.
         let _ = own.changed().await;
         return;
     }
     while node.sideline() == before && !node.is_leading() {
-        tokio::time::sleep(SIDELINE_LOOK).await;
+        tokio::time::sleep(SIDELINE_CHECK).await;
     }
     if node.is_leading() {
         node.hand_back().await;
-        tokio::time::sleep(SIDELINE_LOOK).await;
+        tokio::time::sleep(SIDELINE_CHECK).await;
     }
 }
 
-/// A witness: no connections, no tenure. If it leads, as a last resort, it hands leadership back.
-async fn stand_by(node: &RaftNode, wishes: &mut mpsc::Receiver<Wish>, stop: &CancellationToken) {
-    info!("Node {} is a witness: it votes and keeps the log, and is never in charge", node.node_id());
+/// Runs a witness, which has no broker connections and never takes charge. If it is elected as a last resort, it hands
+/// leadership back.
+async fn run_witness(node: &RaftNode, requests: &mut mpsc::Receiver<HandOverRequest>, stop: &CancellationToken) {
+    info!("Node {} is a witness: it votes and stores the log, but never takes charge", node.node_id());
     loop {
         tokio::select! {
             () = stop.cancelled() => return,
-            Some(wish) = wishes.recv() => drop(wish.answer.send(Err(TransferError::NotLeader))),
-            () = sideline(node) => {}
+            Some(request) = requests.recv() => drop(request.answer.send(Err(TransferError::NotLeader))),
+            () = handle_sideline(node) => {}
         }
     }
 }

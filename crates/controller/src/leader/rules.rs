@@ -1,7 +1,8 @@
-//! Raises the replicated rules once every member's program knows newer ones.
+//! Raises the rules version as soon as all members support a newer one.
 //!
-//! A member that has not been heard by this process, or that is down and was last heard with an older program, holds them back: it must
-//! be able to come back and go on. One that will not come back is taken out of the cluster.
+//! The version is not raised if this process has not heard from a member yet, or if a member is down and last ran an
+//! older release. That member must be able to come back and continue. If it will not come back, an operator must remove
+//! it from the cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,59 +13,60 @@ use tracing::info;
 
 use brigade_kitchen::{Command, Kitchen, NodeId, Rules, Settings};
 
-use super::furnish;
+use super::initial_setup;
 use super::tenure::Shared;
 
-/// How long a proposal that did not go through waits for another try.
+/// Pause before retrying a failed proposal.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// The rules that all members know, if they are newer than those that hold.
+/// Returns the newest rules version that all members support, if it is newer than `current`.
 pub fn due(
-    holding: Rules,
+    current: Rules,
     members: impl IntoIterator<Item = NodeId>,
     heard: &BTreeMap<NodeId, Rules>,
 ) -> Option<Rules> {
     let known = members.into_iter().map(|node| heard.get(&node).copied().unwrap_or(Rules::FIRST));
-    known.min().filter(|known| *known > holding)
+    known.min().filter(|known| *known > current)
 }
 
-/// Runs as long as the tenure. `owed`: settings of a new kitchen that wait for newer rules.
-pub async fn run(shared: Arc<Shared>, mut owed: Option<Settings>) {
+/// Runs for the whole tenure. `deferred` contains the settings for a new kitchen that need a newer rules version.
+pub async fn run(shared: Arc<Shared>, mut deferred: Option<Settings>) {
     loop {
-        furnish::complete(&shared, &mut owed).await;
+        initial_setup::apply_deferred_settings(&shared, &mut deferred).await;
         if shared.node.with_kitchen(Kitchen::rules) >= shared.node.options().rules_max {
-            // This program knows none that are newer: the standing changes with every entry, and need not be looked at.
+            // This node must not use a newer rules version, so there is nothing left to wait for. Waiting on
+            // `watch_status` would wake this task for every entry.
             return std::future::pending().await;
         }
-        if !raise(&shared).await {
+        if !raise_version(&shared).await {
             return;
         }
     }
 }
 
-/// Returns when at least these rules hold, or when this node's replica ends.
-pub(super) async fn raise_to(shared: &Shared, wanted: Rules) {
-    while shared.node.with_kitchen(Kitchen::rules) < wanted && raise(shared).await {}
+/// Raises the rules version until it is at least `wanted`, or until this replica stops.
+pub(super) async fn raise_version_to(shared: &Shared, wanted: Rules) {
+    while shared.node.with_kitchen(Kitchen::rules) < wanted && raise_version(shared).await {}
 }
 
-/// Raises the rules as soon as all members know newer ones. False when this node's replica ends.
-async fn raise(shared: &Shared) -> bool {
+/// Raises the rules version as soon as all members support a newer one. Returns false if this replica stops.
+async fn raise_version(shared: &Shared) -> bool {
     let mut heard = shared.node.watch_rules();
     let mut standing = shared.node.watch_status();
     loop {
         let said = heard.borrow_and_update().clone();
-        let holding = shared.node.with_kitchen(Kitchen::rules);
-        if let Some(to) = due(holding, shared.node.peers().into_keys(), &said) {
+        let current = shared.node.with_kitchen(Kitchen::rules);
+        if let Some(to) = due(current, shared.node.peers().into_keys(), &said) {
             match shared.propose(Command::RaiseRules { to }).await {
                 Some(_) => {
-                    info!("The kitchen goes by rules {to} now: all replicas know them");
+                    info!("The kitchen now uses rules version {to}, which all replicas support");
                     return true;
                 }
                 None => sleep(RETRY).await,
             }
             continue;
         }
-        // Members change with the standing; a program that is started anew is heard.
+        // A membership change updates the status, and a restarted program reports its newest rules version again.
         let changed = tokio::select! {
             changed = heard.changed() => changed,
             changed = standing.changed() => changed,
@@ -80,15 +82,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rules_are_raised_to_what_the_oldest_program_knows() {
+    fn newest_rules_version_that_all_members_support_is_due() {
         let heard = BTreeMap::from([(1, Rules(3)), (2, Rules(2)), (3, Rules(4)), (9, Rules(1))]);
-        assert_eq!(due(Rules(1), [1, 2, 3], &heard), Some(Rules(2)), "node 9 is no member");
+        assert_eq!(due(Rules(1), [1, 2, 3], &heard), Some(Rules(2)), "node 9 is not a member");
         assert_eq!(due(Rules(2), [1, 2, 3], &heard), None);
         assert_eq!(due(Rules(2), [1, 3], &heard), Some(Rules(3)));
     }
 
     #[test]
-    fn a_member_that_was_not_heard_holds_them_back() {
+    fn no_rules_version_is_due_until_all_members_have_reported() {
         let heard = BTreeMap::from([(1, Rules(2)), (2, Rules(2))]);
         assert_eq!(due(Rules(1), [1, 2, 3], &heard), None);
     }

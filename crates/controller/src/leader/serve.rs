@@ -1,4 +1,5 @@
-//! The tasks of a tenure: intake, dispatch, monitor. Each acts on the state that it reads now; a lost wake-up costs latency, never work.
+//! The tasks of a tenure: intake, dispatch and monitor. Each task acts on the current state, so a missed wake-up only
+//! causes a delay.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -13,30 +14,32 @@ use brigade_mqtt::{Publication, Qos};
 use brigade_net::clock::boottime_ms;
 use brigade_protocol::{AllCmd, Cmd, Heartbeat, Leader, Leaf, Lease, Payload, Topic, encode};
 
-use super::intake::{Meaning, is_to_be_contradicted, read};
+use super::heartbeats::{HeartbeatReport, ask_others, merged};
+use super::intake::{Meaning, is_outdated_leader_message, read};
 use super::link::Inbound;
-use super::monitor::{Ears, Hearing, Impaired, devices_to_judge, judge_one};
+use super::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_one};
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
-use super::witness::{Testimony, ask_others, merged};
 use super::{dispatch as deciding, lease, room};
 
-/// How often dispatch and monitor look without being woken.
+/// Interval at which dispatch and monitor run if nothing wakes them.
 const TICK: Duration = Duration::from_millis(200);
 
-/// Reports on their way through the log at once. With so many nothing more is taken in, and the brokers are held back.
+/// Maximum number of reports that are being committed at the same time. While this limit is reached, no more messages
+/// are read, and the brokers must wait.
 const REPORTS_MAX: usize = 1_024;
 
-/// How long a broker may keep a hold or resume of a zone.
+/// Time after which a message that holds or resumes a zone expires.
 const ZONE_TTL: Duration = Duration::from_secs(5);
 
-/// How often other replicas are asked what they hear.
-const TESTIMONY_MS: Millis = 1_000;
+/// Interval at which the other replicas are asked which devices they hear from, in milliseconds.
+const ASK_OTHERS_MS: Millis = 1_000;
 
-/// Takes in what devices say, until the connections are gone or a report does not go through.
+/// Processes messages from devices until the connections are closed or a report can't be recorded.
 ///
-/// A message that is not recorded is not acknowledged, and brokers send only so many before that (mosquitto: 20). A tenure that went
-/// on with them would soon hear heartbeats and nothing else: it ends, and the next one asks every device.
+/// A message is acknowledged only after it is recorded, and a broker sends only a few messages (mosquitto: 20) before
+/// it waits for acknowledgements. If reports could not be recorded, this node would soon receive nothing but
+/// heartbeats. The tenure therefore ends, and the next node in charge asks every device for its state.
 pub(super) async fn intake(shared: &Arc<Shared>, inbox: &mut mpsc::Receiver<Inbound>) {
     let mut records: JoinSet<bool> = JoinSet::new();
     loop {
@@ -55,17 +58,17 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
         Ok(meaning) => meaning,
         Err(error) => {
             shared.refused.fetch_add(1, Relaxed);
-            warn!(topic = inbound.message.topic(), %error, "A payload was refused");
+            warn!(topic = inbound.message.topic(), %error, "Rejected an invalid MQTT message");
             return inbound.acknowledge();
         }
     };
     match meaning {
         Meaning::Beat(device, heartbeat) => {
-            shared.witness.note(&device, &heartbeat, inbound.link);
+            shared.recorder.record_heartbeat(&device, &heartbeat, inbound.link);
             answer_beat(shared, inbound.link, &device, &heartbeat);
         }
         Meaning::Nothing => {}
-        Meaning::Leader(leader) => contradict(shared, &leader),
+        Meaning::Leader(leader) => replace_leader_message(shared, &leader),
         Meaning::Record(command) => {
             records.spawn(record(shared.clone(), command, inbound));
             return;
@@ -85,11 +88,12 @@ fn meaning_of(shared: &Shared, inbound: &Inbound) -> Result<Meaning, brigade_pro
     read(&kitchen, &mut memory, inbound.link, &topic, payload, retained, boottime_ms())
 }
 
-/// Durable first: the broker's message is acknowledged after the commit. False when nobody knows whether it was.
+/// Records a report, and acknowledges the message to the broker after the commit. Returns false if it is unknown
+/// whether the entry was committed.
 async fn record(shared: Arc<Shared>, command: Command, inbound: Inbound) -> bool {
     match shared.propose(command.clone()).await {
         Some(Reply::Refused(refusal)) => {
-            warn!(%refusal, "What a device says was refused");
+            warn!(%refusal, "Rejected a device's report");
             shared.refused.fetch_add(1, Relaxed);
             shared.memory().refuse(command);
         }
@@ -100,7 +104,7 @@ async fn record(shared: Arc<Shared>, command: Command, inbound: Inbound) -> bool
     true
 }
 
-/// Answers a heartbeat with a start lease, while a majority still answers us.
+/// Responds to a heartbeat with a start lease, if the quorum lease is valid.
 fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Heartbeat) {
     if !shared.quorum.holds() {
         return;
@@ -117,14 +121,14 @@ fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Hear
     }
 }
 
-/// Somebody's older word stands on a broker: ours replaces it.
-fn contradict(shared: &Shared, leader: &Leader) {
-    if is_to_be_contradicted(leader, shared.epoch) && shared.quorum.holds() {
+/// Replaces an outdated leader message on the brokers with this node's own.
+fn replace_leader_message(shared: &Shared, leader: &Leader) {
+    if is_outdated_leader_message(leader, shared.epoch) && shared.quorum.holds() {
         shared.links.announce(shared.epoch, brigade_protocol::LeaderState::Up);
     }
 }
 
-/// Sends what is due, whenever the state changed, and again every so often.
+/// Sends due messages after every state change, and at least once per `TICK`.
 pub(super) async fn dispatch(shared: Arc<Shared>) {
     let mut applied = shared.node.applied_watch();
     loop {
@@ -159,7 +163,8 @@ fn send_due(shared: &Shared) {
     }
 }
 
-/// Holds and resumes go to everybody on every broker. One that is lost is made good by the next lease.
+/// Publishes new zone holds and resumes to all devices on every broker. If a message is lost, the device learns of the
+/// change from its next lease.
 fn publish_zones(shared: &Shared) {
     let changed = deciding::zones_due(&shared.node.kitchen(), &mut shared.memory(), shared.epoch);
     for cmd in changed.iter().filter(|_| shared.quorum.holds()) {
@@ -169,7 +174,8 @@ fn publish_zones(shared: &Shared) {
     }
 }
 
-/// Where the device was heard lately.
+/// Returns the index of the broker that delivered the device's last heartbeat. None if the heartbeat is more than 3
+/// seconds old, or if the device's will message has arrived since then.
 fn link_of(shared: &Shared, device: &DeviceId, mono: Millis) -> Option<usize> {
     let memory = shared.memory();
     memory.pulses.get(device).filter(|p| p.heard_ms + 3_000 > mono && !p.will_arrived).map(|p| p.link)
@@ -179,45 +185,46 @@ fn publish(shared: &Shared, link: Option<usize>, device: &DeviceId, cmd: &Cmd) -
     let topic = Topic::Device(device.clone(), Leaf::Cmd).name(&shared.options.kitchen);
     let publication = Publication::new(topic, encode(cmd), Qos::from(Cmd::LEAF.qos()));
     let publication = publication.expiring(Duration::from_millis(cmd.ttl_ms));
-    let taken = shared.links.publish(link, &publication);
-    if taken {
+    let sent = shared.links.publish(link, &publication);
+    if sent {
         shared.published.fetch_add(1, Relaxed);
         debug!(device = %device, instruction = %cmd.id, op = cmd.op.name(), "Instructed {device}");
     }
-    taken
+    sent
 }
 
-/// Watches hearts, and this node's own ears. Returns when another node should be in charge.
+/// Watches the devices' heartbeats and this node's own connections until another node should take charge. Returns the
+/// reason.
 pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     let dialer = &shared.options.peer_dialer;
-    let http = dialer.http().build().expect("a client without files needs nothing that can fail");
-    let mut testimonies: (Millis, Vec<Testimony>) = (0, Vec::new());
-    let mut ears = Ears::default();
+    let http = dialer.http().build().expect("the options of the HTTP client are valid");
+    let mut reports: (Millis, Vec<HeartbeatReport>) = (0, Vec::new());
+    let mut detector = ImpairmentDetector::default();
     loop {
         tokio::time::sleep(TICK).await;
         if shared.node.sideline().is_some() {
             return EndOfTenure::Maintenance;
         }
         let mono = boottime_ms();
-        if testimonies.0 + TESTIMONY_MS <= mono {
-            testimonies = (mono, ask_others(&http, &witnesses(&shared)).await);
+        if reports.0 + ASK_OTHERS_MS <= mono {
+            reports = (mono, ask_others(&http, &heartbeat_urls(&shared)).await);
         }
-        let hearing = Hearing {
+        let hearing = MonitorInput {
             mono: boottime_ms(),
             in_charge_since: shared.since_ms,
             subscribed_at: shared.links.subscribed_at(),
-            others: merged(&testimonies.1, testimonies.0),
+            others: merged(&reports.1, reports.0),
         };
-        // Who is on the sideline hears as well as others, and is no reason to hand over.
-        let able = testimonies.1.iter().filter(|t| shared.node.sideline_of(t.node).is_none()).cloned();
-        let able: Vec<Testimony> = able.collect();
-        report_status(&shared, &testimonies.1);
+        // Sidelined nodes can hear from devices too, but can't take charge.
+        let eligible = reports.1.iter().filter(|t| shared.node.sideline_of(t.node).is_none()).cloned();
+        let eligible: Vec<HeartbeatReport> = eligible.collect();
+        report_status(&shared, &reports.1);
         judge_devices(&shared, &hearing).await;
         let in_charge_ms = hearing.mono.saturating_sub(shared.since_ms);
-        if let Some(better) = room::successor(shared.node.space().is_low(), in_charge_ms, &able) {
+        if let Some(better) = room::successor(shared.node.space().is_low(), in_charge_ms, &eligible) {
             return EndOfTenure::StorageLow(better);
         }
-        let end = ears.judge(&shared.node.kitchen(), &shared.memory(), &hearing, &able);
+        let end = detector.judge(&shared.node.kitchen(), &shared.memory(), &hearing, &eligible);
         match end {
             Some(Impaired::NoBroker) => return EndOfTenure::NoBroker,
             Some(Impaired::Deaf) => return EndOfTenure::Deaf,
@@ -226,17 +233,17 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     }
 }
 
-/// Where the other members, as they are now, are asked what they hear.
-fn witnesses(shared: &Shared) -> Vec<String> {
+/// Returns the URLs at which the other members report which devices they hear from.
+fn heartbeat_urls(shared: &Shared) -> Vec<String> {
     let others = shared.node.peers().into_iter().filter(|(id, _)| *id != shared.options.node);
     others.map(|(_, peer)| format!("{}/witness", shared.options.peer_dialer.url(&peer.peer))).collect()
 }
 
-async fn judge_devices(shared: &Shared, hearing: &Hearing) {
+async fn judge_devices(shared: &Shared, hearing: &MonitorInput) {
     let devices = devices_to_judge(&shared.node.kitchen(), &mut shared.memory(), hearing);
     for device in devices {
-        // A proposal takes its time: each device is judged by what is heard now.
-        let now = Hearing { mono: boottime_ms(), ..hearing.clone() };
+        // Each proposal takes time, so use the current time and the latest heartbeats for each device.
+        let now = MonitorInput { mono: boottime_ms(), ..hearing.clone() };
         let verdict = judge_one(&shared.node.kitchen(), &mut shared.memory(), &now, &device);
         let Some((life, named)) = verdict else { continue };
         info!(device = %device, "Device {device} is {life:?}");
@@ -247,8 +254,8 @@ async fn judge_devices(shared: &Shared, hearing: &Hearing) {
     }
 }
 
-fn report_status(shared: &Shared, others: &[Testimony]) {
-    let low = room::low(shared.options.node, shared.node.space().is_low(), others);
+fn report_status(shared: &Shared, others: &[HeartbeatReport]) {
+    let low = room::nodes_low_on_disk(shared.options.node, shared.node.space().is_low(), others);
     let brokers: Vec<BrokerStatus> = shared
         .links
         .iter()

@@ -1,48 +1,46 @@
-//! What a node tells others about its tenure: for the API, metrics and logs. Nothing decides by it.
+//! Status of a node and its tenure, for the API, metrics and logs. No decision depends on it.
 
 use brigade_kitchen::{Epoch, NodeId};
 
-/// How a node stands towards being in charge.
+/// Whether a node is in charge, and its connections and counters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
-    /// True between `take_charge` and `hand_over`.
+    /// True from `take_charge` to `hand_over`.
     pub in_charge: bool,
-    /// The epoch of the present tenure.
+    /// Epoch of the node's current tenure, or of its last one.
     pub epoch: Option<Epoch>,
-    /// This node.
     pub node: NodeId,
-    /// The configured brokers, with whether this node is connected and subscribed.
+    /// The configured brokers, and whether this node is connected to them.
     pub brokers: Vec<BrokerStatus>,
-    /// The main backend, once it was spoken to.
+    /// State of the connection to the main backend. None before the first exchange.
     pub backend: Option<BackendStatus>,
-    /// How many tenures this process has begun.
+    /// Number of tenures that this process has begun.
     pub tenures: u64,
-    /// Instructions published by this process, repetitions included.
+    /// Number of instructions published by this process, including repetitions.
     pub instructions_published: u64,
-    /// Leases answered by this process.
+    /// Number of start leases sent by this process.
     pub leases_answered: u64,
-    /// Payloads refused: malformed, oversized or foreign.
+    /// Number of rejected payloads: invalid MQTT messages, and reports that the kitchen refused.
     pub payloads_refused: u64,
-    /// In charge: the replicas whose disks are nearly full, as they say themselves.
+    /// Replicas whose disks are nearly full. Only known while this node is in charge.
     pub storage_low: Vec<NodeId>,
 }
 
-/// One broker, as this node sees it.
+/// A broker, and whether this node is connected to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerStatus {
-    /// Its address.
     pub url: String,
-    /// Connected and subscribed.
+    /// Whether this node is connected and subscribed.
     pub connected: bool,
 }
 
-/// The main backend, as this node sees it.
+/// State of this node's connection to the main backend.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BackendStatus {
-    /// The instance that was asked last; empty in poll mode.
+    /// URL of the instance that was contacted last. Empty in poll mode.
     pub url: String,
-    /// When it last answered, on CLOCK_BOOTTIME.
+    /// Time of the backend's last response, in milliseconds (CLOCK_BOOTTIME).
     pub heard_ms: Option<u64>,
-    /// Why it does not answer now.
+    /// Why the last exchange failed. None if it succeeded.
     pub error: Option<String>,
 }

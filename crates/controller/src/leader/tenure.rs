@@ -1,7 +1,8 @@
 //! One node's uninterrupted time in charge: `take_charge` → `serve` → `hand_over`.
 //!
-//! It owns its epoch, quorum lease, connections, memory and tasks; ending it cancels and drops them all, so that nothing queued can
-//! speak for a former leader. First start, restart and failover are this one path.
+//! A tenure owns its epoch, quorum lease, connections, memory and tasks. When it ends, all of them are cancelled and
+//! dropped, so that no queued message from a former leader is sent later. The first start, restarts and failovers all
+//! use this code.
 
 use std::fmt;
 use std::sync::Arc;
@@ -18,88 +19,86 @@ use brigade_net::clock::boottime_ms;
 use brigade_protocol::LeaderState;
 use brigade_replica::{ProposeError, RaftNode};
 
+use super::heartbeats::HeartbeatRecorder;
 use super::lease::QuorumLease;
 use super::link::{Connections, Links};
 use super::memory::Memory;
-use super::witness::Witness;
-use super::{Options, Status, Wish, backend_sync, deadlines, furnish, rules, serve};
+use super::{HandOverRequest, Options, Status, backend_sync, deadlines, initial_setup, rules, serve};
 
-/// Why a tenure ended.
+/// Reason why a tenure ended.
 #[derive(Debug)]
 pub enum EndOfTenure {
-    /// The process was told to stop.
+    /// The process is shutting down.
     Stopped,
-    /// An operator wants another node in charge.
-    Wished(Wish),
-    /// Another node leads, or is in charge.
+    /// An operator requested a handover.
+    Requested(HandOverRequest),
+    /// Another node is the leader, or is in charge.
     Replaced,
-    /// No broker can be reached, and another replica reaches one.
+    /// This node can't reach any broker, but another replica can.
     NoBroker,
-    /// Another replica hears more devices.
+    /// Another replica hears from more devices.
     Deaf,
-    /// This node's disk is nearly full, and that replica's is not.
+    /// This node's disk is nearly full, and the given node's disk is not.
     StorageLow(NodeId),
     /// This node is in maintenance.
     Maintenance,
-    /// A task of the tenure ended: its proposals no longer go through.
+    /// A task of the tenure ended, because its proposals are no longer committed.
     Broken,
 }
 
 impl fmt::Display for EndOfTenure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Stopped => "it was told to stop",
-            Self::Wished(_) => "an operator wants another node in charge",
-            Self::Replaced => "another node leads",
-            Self::NoBroker => "it reaches no broker, and another replica does",
-            Self::Deaf => "another replica hears more devices",
+            Self::Stopped => "the process is shutting down",
+            Self::Requested(_) => "an operator requested a handover",
+            Self::Replaced => "another node is the leader",
+            Self::NoBroker => "it can't reach any broker, but another replica can",
+            Self::Deaf => "another replica hears from more devices",
             Self::StorageLow(_) => "its disk is nearly full, and another replica's is not",
             Self::Maintenance => "it is in maintenance",
-            Self::Broken => "its entries no longer go through",
+            Self::Broken => "its entries are no longer committed",
         })
     }
 }
 
-/// What the tasks of a tenure share.
+/// State shared by the tasks of a tenure.
 pub struct Shared {
-    /// What this node was told.
     pub options: Arc<Options>,
     /// The replica.
     pub node: RaftNode,
-    /// The tenure.
     pub epoch: Epoch,
-    /// When it began, on CLOCK_BOOTTIME.
+    /// Time when the tenure began, in milliseconds (CLOCK_BOOTTIME).
     pub since_ms: u64,
     /// Connections to the brokers.
     pub links: Arc<Links>,
-    /// Whether a majority still answers.
+    /// The quorum lease, which shows whether a majority still responds.
     pub quorum: QuorumLease,
-    /// This replica's ears.
-    pub witness: Arc<Witness>,
-    /// For the API.
+    /// Heartbeats that this replica has received.
+    pub recorder: Arc<HeartbeatRecorder>,
+    /// Status for the API, metrics and logs.
     pub status: Arc<watch::Sender<Status>>,
-    /// Instructions published.
+    /// Instructions published since `status` was last updated.
     pub published: AtomicU64,
-    /// Leases answered.
+    /// Start leases sent since `status` was last updated.
     pub leases: AtomicU64,
-    /// Payloads refused.
+    /// Payloads rejected since `status` was last updated.
     pub refused: AtomicU64,
     memory: Mutex<Memory>,
 }
 
 impl Shared {
-    /// What the tenure remembers. Never held across an await.
+    /// Locks and returns the tenure's memory. The lock must never be held across an await.
     pub fn memory(&self) -> MutexGuard<'_, Memory> {
         self.memory.lock()
     }
 
-    /// Proposes an entry of this tenure. False when it did not go through: the tenure is about to end, or the entry's outcome is
-    /// unknown and its cause will come up again.
+    /// Proposes a command under this tenure's epoch. Returns None if it was not confirmed. In that case, either the
+    /// tenure is about to end, or the outcome is unknown and the command will be proposed again if it is still needed.
     pub async fn propose(&self, command: Command) -> Option<Reply> {
         match self.node.propose(command, Some(self.epoch)).await {
             Ok(proposed) => Some(proposed.reply),
             Err(error) => {
-                debug!(%error, "An entry of this tenure did not go through");
+                debug!(%error, "An entry of this tenure was not confirmed");
                 None
             }
         }
@@ -113,12 +112,13 @@ pub struct Tenure {
 }
 
 impl Tenure {
-    /// Puts this node in charge: its entry's index is the epoch, and it is applied here before this returns. The connections are its own
-    /// from here on; they come back with an error.
+    /// Puts this node in charge through a log entry, whose index becomes part of the epoch. Returns after this replica
+    /// has applied the entry. The tenure takes ownership of the connections. On failure, they are returned with the
+    /// error.
     pub async fn take_charge(
         options: Arc<Options>,
         node: RaftNode,
-        witness: Arc<Witness>,
+        recorder: Arc<HeartbeatRecorder>,
         status: Arc<watch::Sender<Status>>,
         connections: Connections,
     ) -> Result<Self, (ProposeError, Connections)> {
@@ -127,7 +127,7 @@ impl Tenure {
             Err(error) => return Err((error, connections)),
         };
         let links = connections.links.clone();
-        let memory = Memory { pulses: witness.pulses(), ..Memory::default() };
+        let memory = Memory { pulses: recorder.pulses(), ..Memory::default() };
         let quorum = QuorumLease::new(node.clone(), options.quorum_lease_ms);
         let shared = Arc::new(Shared {
             options,
@@ -136,7 +136,7 @@ impl Tenure {
             since_ms: boottime_ms(),
             links,
             quorum,
-            witness,
+            recorder,
             status,
             published: AtomicU64::new(0),
             leases: AtomicU64::new(0),
@@ -151,36 +151,41 @@ impl Tenure {
         Ok(Self { shared, connections })
     }
 
-    /// Its epoch.
     pub fn epoch(&self) -> Epoch {
         self.shared.epoch
     }
 
-    /// Serves until told to stop, replaced, deaf or broken. On return nothing of the tenure runs any more.
-    pub async fn serve(&mut self, stop: &CancellationToken, wishes: &mut mpsc::Receiver<Wish>) -> EndOfTenure {
+    /// Serves until the process stops or another node should take charge. When this returns, all tasks of the tenure
+    /// have ended.
+    pub async fn serve(
+        &mut self,
+        stop: &CancellationToken,
+        requests: &mut mpsc::Receiver<HandOverRequest>,
+    ) -> EndOfTenure {
         let Self { shared, connections } = self;
         shared.links.announce(shared.epoch, LeaderState::Up);
         let mut tasks = JoinSet::new();
-        let owed = furnish::furnish(shared).await;
+        let deferred = initial_setup::set_up_kitchen(shared).await;
         tasks.spawn(serve::dispatch(shared.clone()));
         tasks.spawn(deadlines::run(shared.node.clone(), shared.epoch));
         tasks.spawn(backend_sync::run(shared.clone()));
-        tasks.spawn(rules::run(shared.clone(), owed));
-        let mut wish = tokio::spawn(serve::monitor(shared.clone()));
+        tasks.spawn(rules::run(shared.clone(), deferred));
+        let mut monitor = tokio::spawn(serve::monitor(shared.clone()));
         let end = tokio::select! {
             () = serve::intake(shared, &mut connections.inbox) => EndOfTenure::Broken,
             () = stop.cancelled() => EndOfTenure::Stopped,
-            Some(wish) = wishes.recv() => EndOfTenure::Wished(wish),
-            () = replaced(shared) => EndOfTenure::Replaced,
-            end = &mut wish => end.unwrap_or(EndOfTenure::Broken),
+            Some(request) = requests.recv() => EndOfTenure::Requested(request),
+            () = wait_until_replaced(shared) => EndOfTenure::Replaced,
+            end = &mut monitor => end.unwrap_or(EndOfTenure::Broken),
             _ = tasks.join_next() => EndOfTenure::Broken,
         };
-        wish.abort();
+        monitor.abort();
         tasks.shutdown().await;
         end
     }
 
-    /// Lets go: nothing was published since `serve` returned, so another node may be elected at once.
+    /// Ends the tenure, and transfers leadership if this node is still the leader. Nothing has been sent to devices
+    /// since `serve` returned, so it is safe if another node is elected immediately.
     pub async fn hand_over(self, end: EndOfTenure) {
         let shared = &self.shared;
         shared.status.send_modify(|s| {
@@ -193,7 +198,7 @@ impl Tenure {
         });
         shared.links.announce(shared.epoch, LeaderState::Down);
         let (to, answer) = match end {
-            EndOfTenure::Wished(wish) => (wish.to, Some(wish.answer)),
+            EndOfTenure::Requested(request) => (request.to, Some(request.answer)),
             EndOfTenure::Stopped | EndOfTenure::NoBroker | EndOfTenure::Deaf | EndOfTenure::Maintenance => (None, None),
             EndOfTenure::StorageLow(to) => (Some(to), None),
             EndOfTenure::Replaced | EndOfTenure::Broken => return,
@@ -204,18 +209,20 @@ impl Tenure {
         }
         let handed_over = shared.node.transfer_leadership(to).await;
         match &handed_over {
-            Ok(node) => info!("Node {node} leads now"),
-            Err(error) => warn!(%error, "Leadership was not taken over; a replica is elected when the lease ends"),
+            Ok(node) => info!("Node {node} is the leader now"),
+            Err(error) => {
+                warn!(%error, "Could not hand over leadership. The replicas will elect a leader when the lease expires")
+            }
         }
         if let Some(answer) = answer {
-            // Who asked may have gone.
+            // The caller may no longer be waiting.
             let _ = answer.send(handed_over);
         }
     }
 }
 
-/// Returns when another node leads, or is in charge by the log.
-async fn replaced(shared: &Shared) {
+/// Waits until another node leads, or until another tenure has begun according to the log.
+async fn wait_until_replaced(shared: &Shared) {
     let mut applied = shared.node.applied_watch();
     let mut leading = shared.node.watch_status();
     loop {

@@ -1,4 +1,4 @@
-//! The deciders of a tenure, with a kitchen and a memory made by hand: no node, no broker, no clock.
+//! Tests the leader's decisions with a kitchen and a memory built by the test, without a node, a broker or a clock.
 
 use brigade_kitchen::device::actions_of;
 use brigade_kitchen::recipe::built_in_menu;
@@ -14,10 +14,10 @@ use brigade_protocol::{
 use super::dispatch::{self, Outgoing};
 use super::intake::{self, Meaning};
 use super::memory::{DEVICES_MAX, Memory, Pulse};
-use super::monitor::{self, Hearing};
+use super::monitor::{self, MonitorInput};
 use super::{lease, memory};
 
-/// A kitchen with one robot before the oven, and what its tenure remembers.
+/// A kitchen with two robots and an oven, and the memory of its leader.
 struct Scene {
     kitchen: Kitchen,
     memory: Memory,
@@ -28,7 +28,7 @@ struct Scene {
 const BOOT: u64 = 7;
 
 fn robot() -> DeviceId {
-    "robot1".parse().expect("an id")
+    "robot1".parse().expect("a valid ID")
 }
 
 fn facts(kind: DeviceKind) -> Facts {
@@ -42,26 +42,27 @@ fn facts(kind: DeviceKind) -> Facts {
 }
 
 impl Scene {
-    /// Everything is there and has shown its state to this tenure; one order waits, and robot1 is told to begin it.
+    /// Creates a kitchen whose devices have all reported their state in this tenure. One order is open, and robot1 has
+    /// been instructed to begin it.
     fn new() -> Self {
         let mut scene = Self { kitchen: Kitchen::default(), memory: Memory::default(), index: 0, now: 1_000 };
         scene.apply(None, Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
-        scene.tenure(Command::PutRecipe { recipe: built_in_menu().remove(0) });
+        scene.apply_in_tenure(Command::PutRecipe { recipe: built_in_menu().remove(0) });
         for (name, kind) in
             [("robot1", DeviceKind::BeforeOven), ("oven1", DeviceKind::Oven), ("robot2", DeviceKind::AfterOven)]
         {
-            let device: DeviceId = name.parse().expect("an id");
+            let device: DeviceId = name.parse().expect("a valid ID");
             let facts = intake::to_facts(&facts(kind));
-            scene.tenure(Command::RecordFacts { device: device.clone(), boot: BOOT, facts });
+            scene.apply_in_tenure(Command::RecordFacts { device: device.clone(), boot: BOOT, facts });
             let report = scene.report(1);
             scene.memory.reports.insert(device.clone(), report.clone());
-            scene.tenure(Command::RecordReport { device: device.clone(), report });
+            scene.apply_in_tenure(Command::RecordReport { device: device.clone(), report });
             scene.hear(&device, 1_000);
         }
-        let items = vec!["margherita".parse().expect("an id")];
-        let id = "o1".parse().expect("an id");
-        scene.tenure(Command::PlaceOrder(NewOrder { id, items, priority: 0, promise_ms: None }));
-        assert_eq!(scene.kitchen.outbox().count(), 1, "robot1 is told to begin");
+        let items = vec!["margherita".parse().expect("a valid ID")];
+        let id = "o1".parse().expect("a valid ID");
+        scene.apply_in_tenure(Command::PlaceOrder(NewOrder { id, items, priority: 0, promise_ms: None }));
+        assert_eq!(scene.kitchen.outbox().count(), 1, "robot1 is instructed to begin");
         scene
     }
 
@@ -75,7 +76,7 @@ impl Scene {
         self.kitchen.apply(self.index, &entry, &InMemory::new());
     }
 
-    fn tenure(&mut self, command: Command) {
+    fn apply_in_tenure(&mut self, command: Command) {
         self.apply(Some(self.epoch()), command);
     }
 
@@ -116,12 +117,12 @@ impl Scene {
     }
 
     fn read<P: Payload>(&mut self, device: &str, leaf: Leaf, payload: &P, retained: bool) -> Meaning {
-        let topic = Topic::Device(device.parse().expect("an id"), leaf);
+        let topic = Topic::Device(device.parse().expect("a valid ID"), leaf);
         intake::read(&self.kitchen, &mut self.memory, 0, &topic, &encode(payload), retained, 2_000)
-            .expect("it is well formed")
+            .expect("the payload is valid")
     }
 
-    fn judge(&self, hearing: &Hearing) -> Vec<(String, Life)> {
+    fn judge(&self, hearing: &MonitorInput) -> Vec<(String, Life)> {
         monitor::judge(&self.kitchen, &self.memory, hearing)
             .into_iter()
             .map(|(d, life)| (d.to_string(), life))
@@ -141,7 +142,7 @@ fn questions(outgoing: &[Outgoing]) -> Vec<String> {
 // dispatch
 
 #[test]
-fn a_hold_of_a_zone_is_said_once_and_its_resume_too() {
+fn zone_hold_and_resume_are_published_once() {
     let mut scene = Scene::new();
     let say = |scene: &mut Scene| {
         let epoch = scene.epoch();
@@ -153,20 +154,20 @@ fn a_hold_of_a_zone_is_said_once_and_its_resume_too() {
     scene.apply(None, hold("line-a", true));
     scene.apply(None, hold("", true));
     assert_eq!(say(&mut scene), [(ZoneOp::Hold, None), (ZoneOp::Hold, Some("line-a".to_owned()))]);
-    assert_eq!(say(&mut scene), [], "said once");
+    assert_eq!(say(&mut scene), [], "each change is published once");
     scene.apply(None, hold("", false));
     assert_eq!(say(&mut scene), [(ZoneOp::Resume, None)]);
 }
 
 #[test]
-fn an_instruction_is_sent_again_every_second_until_it_is_reflected() {
+fn instruction_is_repeated_until_device_state_reflects_it() {
     let mut scene = Scene::new();
     let first = scene.due(1_000);
     assert_eq!(starts(&first), 1);
     assert_eq!(starts(&scene.due(1_999)), 0);
     let again = scene.due(2_000);
-    assert_eq!(again[0].cmd.id, first[0].cmd.id, "the same id, so that the device does nothing twice");
-    let Op::TaskStart(task) = &first[0].cmd.op else { panic!("a start") };
+    assert_eq!(again[0].cmd.id, first[0].cmd.id, "the same ID, so that the device does not act twice");
+    let Op::TaskStart(task) = &first[0].cmd.op else { panic!("expected a start instruction") };
     let line = protocol::TaskLine {
         attempt: task.attempt.clone(),
         pizza: None,
@@ -181,13 +182,13 @@ fn an_instruction_is_sent_again_every_second_until_it_is_reflected() {
         ended_up: None,
     };
     let report = State { tasks: vec![line], ..scene.state(2) }.to_report().report;
-    scene.tenure(Command::RecordReport { device: robot(), report });
+    scene.apply_in_tenure(Command::RecordReport { device: robot(), report });
     assert_eq!(scene.kitchen.attempts().next().map(|a| a.state), Some(AttemptState::Accepted));
     assert_eq!(starts(&scene.due(9_000)), 0);
 }
 
 #[test]
-fn a_tenure_that_is_over_sends_nothing() {
+fn former_leader_sends_no_messages() {
     let mut scene = Scene::new();
     let former = scene.epoch();
     scene.apply(None, Command::TakeCharge { node: 2, incarnation: 1, gap_measured: true, kitchen: String::new() });
@@ -195,7 +196,7 @@ fn a_tenure_that_is_over_sends_nothing() {
 }
 
 #[test]
-fn a_new_tenure_instructs_nobody_before_its_state_is_in_and_asks_for_it() {
+fn new_leader_asks_devices_for_state_before_sending_instructions() {
     let mut scene = Scene::new();
     scene.apply(None, Command::TakeCharge { node: 2, incarnation: 1, gap_measured: true, kitchen: String::new() });
     scene.memory = Memory::default();
@@ -207,37 +208,43 @@ fn a_new_tenure_instructs_nobody_before_its_state_is_in_and_asks_for_it() {
 }
 
 #[test]
-fn a_start_is_not_sent_after_its_time_to_live() {
+fn expired_start_instruction_is_not_sent() {
     let mut scene = Scene::new();
     scene.now += scene.kitchen.settings().start_within_ms + 1;
     assert_eq!(starts(&scene.due(1_000)), 0);
 }
 
 #[test]
-fn who_beats_with_a_newer_revision_is_asked_for_its_state() {
+fn device_with_newer_state_revision_is_asked_for_state() {
     let mut scene = Scene::new();
     assert!(questions(&scene.due(1_000)).is_empty());
-    scene.memory.pulses.get_mut(&robot()).expect("it was heard").rev = 5;
+    scene.memory.pulses.get_mut(&robot()).expect("robot1 has sent a heartbeat").rev = 5;
     assert_eq!(questions(&scene.due(1_100)), ["robot1 state.get"]);
 }
 
 #[test]
-fn a_stranger_is_asked_what_it_is_until_its_facts_are_refused() {
+fn unknown_device_is_asked_for_facts_until_they_are_refused() {
     let mut scene = Scene::new();
-    let stranger: DeviceId = "robot9".parse().expect("an id");
+    let stranger: DeviceId = "robot9".parse().expect("a valid ID");
     scene.hear(&stranger, 1_000);
     assert_eq!(questions(&scene.due(1_000)), ["robot9 facts.get"]);
     let facts = facts(DeviceKind::Oven);
-    let Meaning::Record(command) = scene.read("robot9", Leaf::Facts, &facts, false) else { panic!("new facts") };
+    let Meaning::Record(command) = scene.read("robot9", Leaf::Facts, &facts, false) else {
+        panic!("expected new facts to be recorded")
+    };
     scene.memory.refuse(command);
     assert!(questions(&scene.due(2_000)).is_empty());
-    assert_eq!(scene.read("robot9", Leaf::Facts, &facts, false), Meaning::Nothing, "the log takes them once");
+    assert_eq!(
+        scene.read("robot9", Leaf::Facts, &facts, false),
+        Meaning::Nothing,
+        "refused facts are not proposed again"
+    );
 }
 
 // lease
 
 #[test]
-fn a_lease_names_what_may_start_and_remembers_it_first() {
+fn lease_lists_open_instructions_and_time_of_listing_is_recorded() {
     let mut scene = Scene::new();
     let lease = scene.answer(BOOT).expect("a lease");
     let open: Vec<_> = scene.kitchen.outbox().map(|i| i.id).collect();
@@ -246,114 +253,122 @@ fn a_lease_names_what_may_start_and_remembers_it_first() {
 }
 
 #[test]
-fn another_life_a_withheld_device_and_a_former_tenure_get_no_lease() {
+fn no_lease_is_granted_for_different_boot_id_lost_device_or_old_epoch() {
     let mut scene = Scene::new();
-    assert_eq!(scene.answer(BOOT + 1), None, "another boot");
+    assert_eq!(scene.answer(BOOT + 1), None, "a different boot ID");
     scene.memory.withheld.insert(robot());
-    assert_eq!(scene.answer(BOOT), None, "about to be judged");
+    assert_eq!(scene.answer(BOOT), None, "the device was judged lost");
     scene.memory.withheld.clear();
     let former = scene.epoch();
     scene.apply(None, Command::TakeCharge { node: 2, incarnation: 1, gap_measured: true, kitchen: String::new() });
     let heartbeat = Heartbeat { boot: BOOT, seq: 1, rev: 1, up_ms: 5 };
     assert_eq!(lease::answer(&scene.kitchen, &mut scene.memory, former, &robot(), &heartbeat, 1_000), None);
-    assert!(scene.memory.named.is_empty(), "what was not answered was not named");
+    assert!(scene.memory.named.is_empty(), "no lease was granted, so no times were recorded");
 }
 
 #[test]
-fn what_is_cancelled_is_named_no_more_and_what_was_named_is_remembered() {
+fn cancelled_instruction_is_removed_from_lease_but_not_from_memory() {
     let mut scene = Scene::new();
     let named = scene.answer(BOOT).expect("a lease").open[0];
-    let cancel = Command::CancelOrder { order: "o1".parse().expect("an id"), reason: String::new() };
+    let cancel = Command::CancelOrder { order: "o1".parse().expect("a valid ID"), reason: String::new() };
     scene.apply(None, cancel);
     assert!(scene.answer(BOOT).expect("a lease").open.is_empty());
     let kitchen = &scene.kitchen;
     scene.memory.forget_except(|id| kitchen.is_open(id));
-    assert!(scene.memory.named.contains_key(&named), "a proof by time counts from it while the attempt is open");
+    assert!(
+        scene.memory.named.contains_key(&named),
+        "while the attempt is open, its latest possible end is computed from this time"
+    );
 }
 
 #[test]
-fn a_device_that_is_overdue_may_start_nothing_until_the_log_has_decided_about_it() {
+fn instruction_for_overdue_attempt_is_not_listed_in_lease() {
     let mut scene = Scene::new();
-    let due_at = scene.kitchen.attempts().next().and_then(|a| a.due_at).expect("a planned attempt is awaited");
+    let due_at = scene.kitchen.attempts().next().and_then(|a| a.due_at).expect("a planned attempt has a due time");
     scene.now = due_at - 1;
     assert_eq!(scene.answer(BOOT).expect("a lease").open.len(), 1);
-    // The entry that decides is proposed at `due_at`, and applied much later: a proof by time counts from its own time.
+    // The entry that judges the attempt is proposed at `due_at` but applied much later. From the entry's own time, the
+    // kitchen calculates the latest time at which the attempt can have ended.
     scene.now = due_at + 700;
-    assert!(scene.answer(BOOT).expect("it is answered all the same").open.is_empty());
+    assert!(scene.answer(BOOT).expect("the device still gets a lease").open.is_empty());
     assert!(scene.memory.named.values().all(|at| *at < due_at));
     let proposed =
         Entry { at: due_at, wall: 0, epoch: Some(scene.epoch()), asked: None, command: Command::DeadlinesDue };
     scene.index += 1;
     scene.kitchen.apply(scene.index, &proposed, &InMemory::new());
     assert_eq!(scene.kitchen.attempts().next().map(|a| a.state), Some(AttemptState::Planned), "it is being cancelled");
-    assert!(scene.answer(BOOT).expect("a lease").open.is_empty(), "and is named no more");
+    assert!(scene.answer(BOOT).expect("a lease").open.is_empty(), "and no lease lists it again");
 }
 
 // monitor
 
-/// Judges at a moment of CLOCK_BOOTTIME; this node has listened since 500 ms.
-fn at(mono: Millis) -> Hearing {
-    Hearing { mono, in_charge_since: 500, subscribed_at: Some(500), ..Hearing::default() }
+/// Returns the input for judging devices at `mono`. This node has been listening since 500 ms.
+fn at(mono: Millis) -> MonitorInput {
+    MonitorInput { mono, in_charge_since: 500, subscribed_at: Some(500), ..MonitorInput::default() }
 }
 
 #[test]
-fn a_silent_device_is_suspect_after_three_beats_and_lost_once_it_had_time_to_change_brokers() {
+fn silent_device_becomes_suspect_then_lost() {
     let mut scene = Scene::new();
     assert!(scene.judge(&at(3_999)).is_empty());
     assert!(scene.judge(&at(4_000)).iter().filter(|(_, life)| *life == Life::Suspect).count() == 3);
     scene.hear(&robot(), 6_500);
-    assert!(scene.judge(&at(6_999)).iter().all(|(_, life)| *life == Life::Suspect), "four beats and the change");
+    assert!(
+        scene.judge(&at(6_999)).iter().all(|(_, life)| *life == Life::Suspect),
+        "the device has time for four heartbeats and a switch to another broker"
+    );
     let judged = scene.judge(&at(7_000));
     assert!(judged.len() == 2 && judged.iter().all(|(d, life)| d != "robot1" && *life == Life::Lost), "{judged:?}");
 }
 
 #[test]
-fn a_device_with_a_slow_heart_has_time_in_proportion() {
+fn device_with_longer_heartbeat_interval_is_judged_lost_later() {
     let mut scene = Scene::new();
     let facts = intake::to_facts(&Facts { hb_ms: 5_000, ..facts(DeviceKind::BeforeOven) });
-    scene.tenure(Command::RecordFacts { device: robot(), boot: BOOT, facts });
-    scene.hear(&"oven1".parse().expect("an id"), 22_000);
+    scene.apply_in_tenure(Command::RecordFacts { device: robot(), boot: BOOT, facts });
+    scene.hear(&"oven1".parse().expect("a valid ID"), 22_000);
     let of_robot = |scene: &Scene, mono| scene.judge(&at(mono)).into_iter().find(|(d, _)| d == "robot1");
     assert_eq!(of_robot(&scene, 22_999), Some(("robot1".to_owned(), Life::Suspect)));
     assert_eq!(of_robot(&scene, 23_000), Some(("robot1".to_owned(), Life::Lost)));
 }
 
 #[test]
-fn when_all_devices_fall_silent_at_once_the_broker_is_blamed_for_a_while() {
+fn devices_that_fall_silent_simultaneously_are_judged_lost_later() {
     let mut scene = Scene::new();
     let lost = |scene: &Scene, mono| scene.judge(&at(mono)).iter().filter(|(_, life)| *life == Life::Lost).count();
     let window_ms = scene.kitchen.recipes().map(|recipe| recipe.window_ms).max().expect("a menu");
-    assert!(window_ms > 10_000, "the test shows something");
+    assert!(window_ms > 10_000, "the window must exceed the normal limit");
     assert_eq!(lost(&scene, 1_000 + window_ms - 1), 0);
     assert_eq!(lost(&scene, 1_000 + window_ms), 3);
-    // A broker that works tells who is gone.
-    scene.memory.pulses.get_mut(&robot()).expect("it was heard").will_arrived = true;
+    // A working broker publishes the will messages of lost devices.
+    scene.memory.pulses.get_mut(&robot()).expect("robot1 has sent a heartbeat").will_arrived = true;
     assert_eq!(lost(&scene, 7_000), 3);
 }
 
 #[test]
-fn who_is_on_no_broker_judges_nobody_and_who_just_came_waits() {
+fn node_does_not_judge_devices_until_it_has_listened_long_enough() {
     let scene = Scene::new();
-    let deaf = Hearing { mono: 90_000, in_charge_since: 500, ..Hearing::default() };
+    let deaf = MonitorInput { mono: 90_000, in_charge_since: 500, ..MonitorInput::default() };
     assert!(scene.judge(&deaf).is_empty());
-    assert!(scene.judge(&Hearing { subscribed_at: Some(88_000), ..deaf.clone() }).is_empty());
-    assert!(scene.judge(&Hearing { subscribed_at: Some(600), in_charge_since: 88_000, ..deaf }).is_empty());
+    assert!(scene.judge(&MonitorInput { subscribed_at: Some(88_000), ..deaf.clone() }).is_empty());
+    assert!(scene.judge(&MonitorInput { subscribed_at: Some(600), in_charge_since: 88_000, ..deaf }).is_empty());
 }
 
 #[test]
-fn a_device_that_another_replica_hears_is_not_lost() {
+fn device_heard_by_another_replica_is_not_lost() {
     let scene = Scene::new();
     let others = [(robot(), 8_500)].into();
-    let hearing = Hearing { mono: 9_000, in_charge_since: 500, subscribed_at: Some(500), others };
+    let hearing = MonitorInput { mono: 9_000, in_charge_since: 500, subscribed_at: Some(500), others };
     let judged = scene.judge(&hearing);
     assert!(judged.iter().all(|(d, _)| d != "robot1") && judged.len() == 2, "{judged:?}");
 }
 
 #[test]
-fn a_will_makes_a_suspect_until_the_next_heartbeat() {
+fn device_is_suspect_after_will_message_until_next_heartbeat() {
     let mut scene = Scene::new();
-    scene.memory.pulses.get_mut(&robot()).expect("it was heard").will_arrived = true;
-    let hearing = Hearing { mono: 1_500, in_charge_since: 500, subscribed_at: Some(500), ..Hearing::default() };
+    scene.memory.pulses.get_mut(&robot()).expect("robot1 has sent a heartbeat").will_arrived = true;
+    let hearing =
+        MonitorInput { mono: 1_500, in_charge_since: 500, subscribed_at: Some(500), ..MonitorInput::default() };
     assert_eq!(scene.judge(&hearing), [("robot1".to_owned(), Life::Suspect)]);
     scene.hear(&robot(), 1_400);
     assert!(scene.judge(&hearing).is_empty());
@@ -362,7 +377,7 @@ fn a_will_makes_a_suspect_until_the_next_heartbeat() {
 // intake
 
 #[test]
-fn what_a_broker_kept_proves_nothing() {
+fn retained_state_is_ignored() {
     let mut scene = Scene::new();
     let state = State { estop: true, ..scene.state(9) };
     assert_eq!(scene.read("robot1", Leaf::State, &state, true), Meaning::Nothing);
@@ -370,7 +385,7 @@ fn what_a_broker_kept_proves_nothing() {
 }
 
 #[test]
-fn a_lower_revision_never_replaces_a_newer_one() {
+fn state_with_lower_revision_is_ignored() {
     let mut scene = Scene::new();
     let newer = State { estop: true, ..scene.state(5) };
     assert!(matches!(scene.read("robot1", Leaf::State, &newer, false), Meaning::Record(_)));
@@ -380,7 +395,7 @@ fn a_lower_revision_never_replaces_a_newer_one() {
 }
 
 #[test]
-fn a_state_without_news_is_not_recorded_and_its_revision_is_kept() {
+fn only_revision_is_updated_if_state_is_unchanged() {
     let mut scene = Scene::new();
     let same = scene.state(8);
     assert_eq!(scene.read("robot1", Leaf::State, &same, false), Meaning::Nothing);
@@ -388,15 +403,15 @@ fn a_state_without_news_is_not_recorded_and_its_revision_is_kept() {
 }
 
 #[test]
-fn a_strangers_state_stays_out_of_the_log() {
+fn state_of_unknown_device_is_not_recorded() {
     let mut scene = Scene::new();
     let state = scene.state(1);
     assert_eq!(scene.read("robot9", Leaf::State, &state, false), Meaning::Nothing);
-    assert!(!scene.memory.reports.contains_key(&"robot9".parse::<DeviceId>().expect("an id")));
+    assert!(!scene.memory.reports.contains_key(&"robot9".parse::<DeviceId>().expect("a valid ID")));
 }
 
 #[test]
-fn the_will_of_an_older_connection_is_ignored() {
+fn will_message_from_older_connection_is_ignored() {
     let mut scene = Scene::new();
     let conn = |n, st| Conn { boot: BOOT, n, st };
     for (n, st, is_gone) in [(2, ConnState::Online, false), (1, ConnState::Lost, false), (2, ConnState::Lost, true)] {
@@ -406,30 +421,34 @@ fn the_will_of_an_older_connection_is_ignored() {
 }
 
 #[test]
-fn a_broker_full_of_strangers_does_not_fill_the_memory() {
+fn unknown_devices_are_remembered_up_to_limit() {
     let mut scene = Scene::new();
     let heartbeat = Heartbeat { boot: 1, seq: 1, rev: 1, up_ms: 1 };
     for n in 0..2 * DEVICES_MAX {
-        let name: Id = format!("stranger{n}").parse().expect("an id");
+        let name: Id = format!("stranger{n}").parse().expect("a valid ID");
         scene.read(name.as_str(), Leaf::Hb, &heartbeat, false);
         scene.read(name.as_str(), Leaf::Conn, &Conn { boot: 1, n: 1, st: ConnState::Online }, false);
     }
     let memory::Memory { pulses, connections, .. } = &scene.memory;
     assert!(pulses.len() <= DEVICES_MAX && connections.len() <= DEVICES_MAX);
     let own = Heartbeat { boot: BOOT, ..heartbeat };
-    assert!(matches!(scene.read("robot1", Leaf::Hb, &own, false), Meaning::Beat(..)), "its own devices are heard");
+    assert!(
+        matches!(scene.read("robot1", Leaf::Hb, &own, false), Meaning::Beat(..)),
+        "heartbeats from known devices are still processed"
+    );
 }
 
-/// What a report of a task that has ended says about its age, by a kitchen that errs on the safe side.
+/// Returns the `Ages` in the report of a finished task, with rules version `SAFE_FOOD`. `up_ms` contains the device's
+/// uptime at the start and at the end of the task, or None if the device does not report it.
 fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
     let mut scene = Scene::new();
-    scene.tenure(Command::RaiseRules { to: Rules::SAFE_FOOD });
-    let attempt = scene.kitchen.attempts().next().map(|a| a.id.task).expect("robot1 is to begin");
+    scene.apply_in_tenure(Command::RaiseRules { to: Rules::SAFE_FOOD });
+    let attempt = scene.kitchen.attempts().next().map(|a| a.id.task).expect("robot1 has an open attempt");
     let beat = |rev, up_ms| Heartbeat { boot: BOOT, seq: 1, rev, up_ms };
     scene.memory.note_pulse(&robot(), &beat(1, 90_000), 0, 1_000);
-    // Its state is read at 2,000 ms: it has been up for 91,000 ms.
+    // The state is read at 2,000 ms, when the device has been up for 91,000 ms.
     let line = protocol::TaskLine {
-        attempt: protocol::Attempt { id: attempt.to_string().parse().expect("an id"), att: 1 },
+        attempt: protocol::Attempt { id: attempt.to_string().parse().expect("a valid ID"), att: 1 },
         pizza: None,
         act: None,
         lane: Some(0),
@@ -449,9 +468,9 @@ fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
 }
 
 #[test]
-fn a_report_tells_how_long_ago_a_task_ended_or_at_most() {
+fn report_contains_measured_or_longest_possible_task_ages() {
     let measured = Ages { began_ms: Some(11_000), ended_ms: Some(4_000), is_measured: true };
-    assert_eq!(ages_of(Some((80_000, 87_000))), Some(measured), "by the device's own clock");
+    assert_eq!(ages_of(Some((80_000, 87_000))), Some(measured), "measured by the device's own clock");
     let at_most = Ages { began_ms: Some(1_000), ended_ms: Some(1_000), is_measured: false };
-    assert_eq!(ages_of(None), Some(at_most), "since the last heartbeat that did not know of it");
+    assert_eq!(ages_of(None), Some(at_most), "since the last heartbeat before the task was reported");
 }

@@ -1,8 +1,8 @@
-//! Copies of the kitchen on a schedule, to a directory that should be another disk's: the newest few are kept, each verified before it gets its
-//! name.
+//! Takes scheduled backups of the kitchen and keeps the most recent ones. The backup directory should be on a different
+//! disk. Each backup is verified before it gets its final name.
 //!
-//! Every replica that has `[backup]` in its configuration takes its own. What is on the disk says when the next one is due, so that a
-//! restart neither forgets one nor takes one too many.
+//! Every replica with `[backup]` in its configuration takes its own backups. The time of the next backup is derived
+//! from the files on disk, so that a restart causes neither a missed backup nor an extra one.
 
 use std::fs;
 use std::io;
@@ -18,16 +18,16 @@ use brigade_replica::RaftNode;
 use brigade_replica::backup::{CopyFile, Summary, verify};
 use brigade_web::rfc3339;
 
-/// When copies are taken, where they go, and how many are kept.
+/// Options for scheduled backups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Options {
-    /// Where copies go: best another disk, or another machine's.
+    /// Directory for backups, preferably on another disk or another machine.
     pub dir: PathBuf,
-    /// Hours between two copies.
+    /// Interval between backups, in hours.
     #[serde(default = "day")]
     pub every_h: u64,
-    /// How many are kept.
+    /// Number of backups to keep.
     #[serde(default = "fortnight")]
     pub keep: usize,
 }
@@ -40,16 +40,16 @@ fn fortnight() -> usize {
     14
 }
 
-/// How long a copy that failed, or that is not yet wanted, waits.
+/// Pause after a failed backup, and minimum pause between two checks.
 const RETRY: Duration = Duration::from_secs(60);
 
 impl Options {
-    /// What contradicts itself.
+    /// Returns all errors in these options.
     pub fn faults(&self) -> Vec<String> {
         let hours =
             (!(1..=720).contains(&self.every_h)).then(|| format!("backup.every_h is {}: use 1 to 720", self.every_h));
         let keep = (!(1..=1_000).contains(&self.keep)).then(|| format!("backup.keep is {}: use 1 to 1000", self.keep));
-        let dir = self.dir.as_os_str().is_empty().then(|| "backup.dir is empty: name a directory".to_owned());
+        let dir = self.dir.as_os_str().is_empty().then(|| "backup.dir is empty: specify a directory".to_owned());
         [hours, keep, dir].into_iter().flatten().collect()
     }
 
@@ -58,7 +58,7 @@ impl Options {
     }
 }
 
-/// Takes copies until `stop`.
+/// Takes backups until `stop` is cancelled.
 pub async fn run(node: RaftNode, options: Options, stop: CancellationToken) {
     metrics::gauge!("brigade_backup_interval_seconds").set(options.every().as_secs() as f64);
     let mut wait = Duration::ZERO;
@@ -67,52 +67,52 @@ pub async fn run(node: RaftNode, options: Options, stop: CancellationToken) {
             () = stop.cancelled() => return,
             () = tokio::time::sleep(wait) => {}
         }
-        let shelf = Shelf { node: node.clone(), options: options.clone() };
-        let looked = tokio::task::spawn_blocking(move || shelf.look_after(SystemTime::now())).await;
-        wait = match looked {
+        let directory = BackupDirectory { node: node.clone(), options: options.clone() };
+        let result = tokio::task::spawn_blocking(move || directory.back_up_if_due(SystemTime::now())).await;
+        wait = match result {
             Ok(Ok(next)) => next,
             Ok(Err(error)) => {
-                warn!(dir = %options.dir.display(), %error, "No copy of the kitchen was taken: {error}");
+                warn!(dir = %options.dir.display(), %error, "The backup failed: {error}");
                 RETRY
             }
             Err(error) => {
-                warn!(%error, "No copy of the kitchen was taken");
+                warn!(%error, "The backup failed");
                 RETRY
             }
         };
     }
 }
 
-/// The directory with this replica's copies.
-struct Shelf {
+/// The directory that contains this replica's backups.
+struct BackupDirectory {
     node: RaftNode,
     options: Options,
 }
 
-impl Shelf {
-    /// Takes a copy if one is due, and lets old ones go; returns how long to wait until the next look.
-    fn look_after(&self, now: SystemTime) -> io::Result<Duration> {
+impl BackupDirectory {
+    /// Takes a backup if one is due, and deletes old ones. Returns how long to wait until the next check.
+    fn back_up_if_due(&self, now: SystemTime) -> io::Result<Duration> {
         fs::create_dir_all(&self.options.dir)?;
-        let mine = self.copies()?;
+        let mine = self.list_backups()?;
         let newest = mine.last().map(|path| fs::metadata(path)?.modified()).transpose()?;
-        tell(newest);
-        let left = left_until_due(newest, now, self.options.every());
-        // One that is cut off would copy what is old.
+        update_backup_metric(newest);
+        let left = time_until_due(newest, now, self.options.every());
+        // A replica that does not know who the leader is may be cut off, and its backup could be out of date.
         if !left.is_zero() || self.node.leader().is_none() {
             return Ok(left.max(RETRY).min(self.options.every()));
         }
-        let (path, summary) = self.take(now)?;
-        tell(Some(now));
-        info!(index = summary.index, bytes = summary.bytes, "A copy of the kitchen is in {}", path.display());
-        let mine = self.copies()?;
+        let (path, summary) = self.write_backup(now)?;
+        update_backup_metric(Some(now));
+        info!(index = summary.index, bytes = summary.bytes, "Wrote a backup to {}", path.display());
+        let mine = self.list_backups()?;
         for old in mine.iter().take(mine.len().saturating_sub(self.options.keep)) {
             fs::remove_file(old)?;
         }
         Ok(self.options.every())
     }
 
-    /// A copy has its name when it is whole and on disk.
-    fn take(&self, now: SystemTime) -> io::Result<(PathBuf, Summary)> {
+    /// Takes a backup. The file gets its final name only after it is complete, on disk and verified.
+    fn write_backup(&self, now: SystemTime) -> io::Result<(PathBuf, Summary)> {
         let wall = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis() as u64;
         let path = self.options.dir.join(file_name(&self.owner(), wall));
         let part = path.with_added_extension("part");
@@ -126,8 +126,8 @@ impl Shelf {
         format!("{}-node{}", self.node.options().cluster, self.node.node_id())
     }
 
-    /// The copies that this replica took, the oldest first. What was not finished is removed.
-    fn copies(&self) -> io::Result<Vec<PathBuf>> {
+    /// Returns this replica's backups, oldest first. Deletes incomplete ones.
+    fn list_backups(&self) -> io::Result<Vec<PathBuf>> {
         let mut found = vec![];
         for entry in fs::read_dir(&self.options.dir)? {
             let path = entry?.path();
@@ -143,19 +143,21 @@ impl Shelf {
     }
 }
 
-/// Sorts by time: `main-street-node2-20260728T123456Z.backup`.
+/// Returns the file name of a backup, for example `main-street-node2-20260728T123456Z.backup`. Sorting the names sorts
+/// the backups by time.
 pub fn file_name(owner: &str, wall: u64) -> String {
     let time: String = rfc3339(wall).chars().take(19).filter(|c| !"-:".contains(*c)).collect();
     format!("{owner}-{time}Z.backup")
 }
 
-/// A newest copy from the future is one of a clock that was wrong: it holds nothing up.
-fn left_until_due(newest: Option<SystemTime>, now: SystemTime, every: Duration) -> Duration {
+/// Returns how long to wait until the next backup is due. If the newest backup appears to be from the future, because a
+/// clock was wrong, the next one is due immediately.
+fn time_until_due(newest: Option<SystemTime>, now: SystemTime, every: Duration) -> Duration {
     let age = newest.and_then(|newest| now.duration_since(newest).ok());
     age.map_or(Duration::ZERO, |age| every.saturating_sub(age))
 }
 
-fn tell(newest: Option<SystemTime>) {
+fn update_backup_metric(newest: Option<SystemTime>) {
     let at = newest.and_then(|at| at.duration_since(SystemTime::UNIX_EPOCH).ok()).unwrap_or_default();
     metrics::gauge!("brigade_backup_last_success_timestamp_seconds").set(at.as_secs() as f64);
 }
@@ -165,14 +167,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copys_name_sorts_by_its_time() {
+    fn file_name_contains_owner_and_sortable_time() {
         assert_eq!(file_name("main-street-node2", 1_785_242_096_000), "main-street-node2-20260728T123456Z.backup");
     }
 
     #[test]
-    fn the_next_copy_is_due_an_interval_after_the_newest_on_disk() {
+    fn next_backup_is_due_one_interval_after_newest() {
         let (now, hour) = (SystemTime::now(), Duration::from_secs(3_600));
-        let left = |newest| left_until_due(newest, now, 24 * hour);
+        let left = |newest| time_until_due(newest, now, 24 * hour);
         assert_eq!(left(None), Duration::ZERO);
         assert_eq!(left(Some(now - hour)), 23 * hour);
         assert_eq!(left(Some(now - 30 * hour)), Duration::ZERO);
@@ -180,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_schedule_that_never_comes_or_keeps_nothing_is_refused() {
+    fn invalid_backup_options_are_rejected() {
         let options = Options { dir: PathBuf::new(), every_h: 0, keep: 0 };
         assert_eq!(options.faults().len(), 3);
     }

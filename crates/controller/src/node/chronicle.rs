@@ -1,5 +1,5 @@
-//! What this controller did, for a history that is judged later: when its process began, when it took charge and let go, what each entry
-//! did to its state. Only where the configuration names a history; it decides nothing.
+//! Writes a history file for tests. It records the start of this process, its tenures, and the effect of each log entry
+//! on its state. Nothing is recorded unless `history` is set in the configuration.
 
 use std::io;
 use std::path::Path;
@@ -13,7 +13,7 @@ use brigade_kitchen::NodeId;
 use brigade_net::clock::boottime_ms;
 use brigade_replica::{Digest, Observer};
 
-/// A controller's own lines of a history.
+/// Writes a controller's actions to a history file.
 #[derive(Clone, Debug)]
 pub struct Chronicle {
     node: NodeId,
@@ -21,7 +21,7 @@ pub struct Chronicle {
 }
 
 impl Chronicle {
-    /// Goes on with this history.
+    /// Opens a history file for appending, and records that the process has started.
     pub fn open(path: &Path, node: NodeId) -> io::Result<Self> {
         let chronicle = Self { node, writer: Arc::new(Writer::append_to(path)?) };
         chronicle.write([ReplicaDeed::Began]);
@@ -35,8 +35,8 @@ impl Chronicle {
         self.writer.write(&facts);
     }
 
-    /// Writes down when this node takes charge and when it lets go, until the other end is gone. A tenure that ends before it is looked
-    /// at is left out.
+    /// Records when this node takes charge and when its tenure ends, until the sender of `status` is dropped. Tenures
+    /// that begin and end between two reads of the status are not recorded.
     pub async fn follow(self, mut status: watch::Receiver<Status>) {
         let mut before = None;
         loop {

@@ -1,96 +1,105 @@
-//! The desk between a person and the session: what he is asked, what he said, and whether he is there. Shared by both sides.
+//! State shared by the tablet's page and the session: the current task, the person's answers, and whether the person is present.
 //!
-//! The page stands for the person: while it asks, he is there. Who is not there takes no work. Nothing here sends anything or reads a
-//! clock; the session decides what may start and when it is over.
+//! The person is considered present while the page polls, and gets tasks only while present. Nothing here sends messages or reads a clock.
+//! The session decides which tasks may start and when they are over.
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 use super::station::{Reason, holds_after, reasons};
 use brigade_device::session::OpenTask;
-use brigade_device::{End, Happening};
+use brigade_device::{DeviceEvent, End};
 use brigade_protocol::{Action, Attempt, Id, Millis, TaskStart, TaskState, Verdict};
 
-/// A page that has not asked for so long is closed, or its tablet is dead.
+/// Time without a poll after which the person is considered away, because the page was closed or the tablet is off.
 pub const AWAY_MS: Millis = 8_000;
-/// So many tasks in a row that nobody began: nobody is there, whatever the page does.
+/// Number of consecutive unanswered tasks after which the person is considered away, even if the page is still polling.
 const UNANSWERED_MAX: u32 = 3;
 
-/// What a person says.
+/// The person's answer about a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Word {
-    /// He begins.
+pub enum PersonAnswer {
+    /// The person is starting the task.
     Start,
-    /// It is done; of an inspection, what he saw.
+    /// The task is done. An inspection needs a verdict.
     Done(Option<Verdict>),
-    /// It failed, by this code, with more for people.
+    /// The task failed, with a failure code and a human-readable explanation.
     Failed(String, String),
-    /// He has stopped, as he was told.
+    /// The person has stopped the task, as requested.
     Stopped,
 }
 
-/// Why a word counts for nothing.
+/// Reason why an answer is refused. The tablet shows these texts, so they are full sentences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// What it is about is over, or not so far yet.
-    #[error("this is not asked any more: look at what the tablet shows now")]
+    /// The task is over, or not in a state that allows this answer.
+    #[error("The task has changed. Check the tablet.")]
     NotNow,
-    /// The code is none of this action's.
-    #[error("this can't fail for that reason")]
+    /// The failure code does not belong to this action.
+    #[error("This reason does not fit the task. Choose another one.")]
     NoReason,
-    /// An inspection ends with a verdict, and nothing else does.
-    #[error("an inspection ends with PASS, FAIL or UNSURE, and only an inspection does")]
+    /// An inspection needs a verdict, and other tasks must not have one.
+    #[error("An inspection needs the verdict PASS, FAIL or UNSURE. Other tasks have no verdict.")]
     NoVerdict,
 }
 
-/// Whether the person works, by his own word and by his page.
+/// Whether the person is available, according to their own choice and to the page's polls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Presence {
-    /// He takes work, by his last word.
-    pub wants: bool,
-    /// He did not answer, so that his word does not count any more.
-    pub unanswered: bool,
-    /// He wants work and his page asks.
-    pub is_there: bool,
+pub enum Presence {
+    /// The person does not accept work.
+    #[default]
+    Paused,
+    /// Several tasks in a row expired unanswered. The person must confirm that they still accept work.
+    Unresponsive,
+    /// The person accepts work, but the page is not polling.
+    Away,
+    /// The person accepts work, and the page is polling.
+    Present,
 }
 
-/// How far the line reaches.
+impl Presence {
+    /// Returns true if the person has chosen to accept work.
+    pub fn accepts_work(self) -> bool {
+        matches!(self, Self::Away | Self::Present)
+    }
+}
+
+/// Connection status, shown as a light.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Light {
-    /// A controller answers.
+    /// A controller is responding to heartbeats.
     Kitchen,
-    /// The broker is there, and no controller answers.
+    /// The device is connected to a broker, but no controller is responding.
     Broker,
-    /// Nothing.
+    /// The device is not connected to a broker.
     #[default]
     Nobody,
 }
 
-/// Everything on the desk.
+/// The tablet's state: everything that the page and the session share.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Desk {
-    /// His presence.
     pub presence: Presence,
-    /// The link.
+    /// Connection status.
     pub light: Light,
-    /// The kitchen holds him.
+    /// True while the kitchen holds this device.
     pub is_held: bool,
-    /// What he is asked, or does.
+    /// Task that is waiting for the person or in progress.
     pub task: Option<OpenTask>,
-    /// He was told to stop it.
+    /// True if the person has been told to stop the task.
     pub stops: bool,
-    /// The pizza in his hands.
+    /// Pizza in the person's hands.
     pub hands: Option<Id>,
-    /// What became of the last thing, for him.
+    /// Result of the last task, for the person.
     pub last: Option<String>,
     begins: Vec<Attempt>,
-    happened: Vec<Happening>,
+    events: Vec<DeviceEvent>,
     expired: u32,
     seen_at: Option<Millis>,
 }
 
-/// A desk for both sides. Each change has a number, so that a page can wait for the next one.
+/// Shared access to the tablet's state. Changes are numbered, so that the page can wait for the next one.
 #[derive(Debug, Default)]
 pub struct Shared {
     desk: Mutex<Desk>,
@@ -98,25 +107,25 @@ pub struct Shared {
 }
 
 impl Shared {
-    /// As it is, with the number of its last change.
+    /// Returns the number of the last change, and a copy of the tablet's state.
     pub fn look(&self) -> (u64, Desk) {
         let desk = self.lock();
         (*self.changes.borrow(), desk.clone())
     }
 
-    /// Changes the desk, and tells who waits if that is to be seen.
+    /// Changes the tablet's state. Wakes waiting pages if there is something new to show.
     pub fn change<T>(&self, change: impl FnOnce(&mut Desk) -> T) -> T {
         let mut desk = self.lock();
         let before = desk.clone();
         let result = change(&mut desk);
-        // That the page asked again is nothing to show.
+        // A poll changes only `seen_at`, which the page does not show.
         if *desk != (Desk { seen_at: desk.seen_at, ..before }) {
             self.changes.send_modify(|n| *n += 1);
         }
         result
     }
 
-    /// The number of the last change, to be waited on.
+    /// Returns a receiver for the number of the last change.
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.changes.subscribe()
     }
@@ -126,22 +135,23 @@ impl Shared {
     }
 }
 
-/// The page's side.
+/// Methods for the page.
 impl Desk {
-    /// His page asks: he is there.
-    pub fn page_asks(&mut self, now: Millis) {
+    /// Records that the page has polled, which means that the person is present.
+    pub fn record_poll(&mut self, now: Millis) {
         self.seen_at = Some(now);
         self.pass_time(now);
     }
 
-    /// He takes work from now on, or none.
-    pub fn wants_work(&mut self, now: Millis, wants: bool) {
-        (self.presence.wants, self.presence.unanswered, self.expired) = (wants, false, 0);
-        self.page_asks(now);
+    /// Sets whether the person accepts work.
+    pub fn set_accepts_work(&mut self, now: Millis, accepts: bool) {
+        self.presence = if accepts { Presence::Away } else { Presence::Paused };
+        self.expired = 0;
+        self.record_poll(now);
     }
 
-    /// He says that his hands are empty.
-    pub fn hands_are_empty(&mut self) -> Result<(), Refused> {
+    /// Records that the person's hands are empty. Refused while a task is running.
+    pub fn empty_hands(&mut self) -> Result<(), Refused> {
         if self.is_moving() {
             return Err(Refused::NotNow);
         }
@@ -149,20 +159,22 @@ impl Desk {
         Ok(())
     }
 
-    /// He says something about what he is asked. It counts only for the attempt that he saw.
-    pub fn say(&mut self, attempt: &Attempt, word: Word) -> Result<(), Refused> {
+    /// Applies the person's answer. Refuses it if it is for another attempt.
+    pub fn apply_answer(&mut self, attempt: &Attempt, word: PersonAnswer) -> Result<(), Refused> {
         let task = self.task.as_ref().filter(|task| task.order.attempt == *attempt).ok_or(Refused::NotNow)?;
         let (order, is_waiting) = (task.order.clone(), task.state == TaskState::Waiting);
         let action = order.act.known().ok_or(Refused::NotNow)?;
         match word {
-            Word::Start if is_waiting => self.begin(attempt),
-            Word::Done(verdict) if !is_waiting => return self.done(&order, action, verdict),
-            Word::Failed(code, detail) if !is_waiting => {
+            PersonAnswer::Start if is_waiting => self.begin(attempt),
+            PersonAnswer::Done(verdict) if !is_waiting => return self.done(&order, action, verdict),
+            PersonAnswer::Failed(code, detail) if !is_waiting => {
                 let reason = reasons(action).iter().find(|r| r.code == code).ok_or(Refused::NoReason)?;
                 self.failed(&order, reason, detail);
             }
-            Word::Stopped if self.stops => self.end(&order, End::Cancelled, "Stopped"),
-            Word::Start | Word::Done(_) | Word::Failed(..) | Word::Stopped => return Err(Refused::NotNow),
+            PersonAnswer::Stopped if self.stops => self.end(&order, End::Cancelled, "Stopped"),
+            PersonAnswer::Start | PersonAnswer::Done(_) | PersonAnswer::Failed(..) | PersonAnswer::Stopped => {
+                return Err(Refused::NotNow);
+            }
         }
         Ok(())
     }
@@ -200,7 +212,7 @@ impl Desk {
     }
 
     fn end(&mut self, order: &TaskStart, end: End, how: &str) {
-        self.happened.push(Happening::Ended { attempt: order.attempt.clone(), end });
+        self.events.push(DeviceEvent::Ended { attempt: order.attempt.clone(), end });
         self.last = Some(format!("{how}: {} {}", order.act.as_str(), order.pizza));
         (self.task, self.stops) = (None, false);
         self.begins.clear();
@@ -211,49 +223,52 @@ impl Desk {
     }
 }
 
-/// The session's side.
+/// Methods for the session.
 impl Desk {
-    /// Time passes: a page that is silent for too long means that nobody is there.
+    /// Advances time. If the page has not polled for too long, the person is considered away.
     pub fn pass_time(&mut self, now: Millis) {
-        let asks = self.seen_at.is_some_and(|at| now < at.saturating_add(AWAY_MS));
-        self.presence.is_there = self.presence.wants && asks;
+        let polls = self.seen_at.is_some_and(|at| now < at.saturating_add(AWAY_MS));
+        if self.presence.accepts_work() {
+            self.presence = if polls { Presence::Present } else { Presence::Away };
+        }
     }
 
-    /// What he has said that he begins.
+    /// Returns the attempts that the person has chosen to start.
     pub fn begins(&self) -> &[Attempt] {
         &self.begins
     }
 
-    /// What happened since the last call.
-    pub fn take_happened(&mut self) -> Vec<Happening> {
-        std::mem::take(&mut self.happened)
+    /// Returns the events since the last call.
+    pub fn take_events(&mut self) -> Vec<DeviceEvent> {
+        std::mem::take(&mut self.events)
     }
 
-    /// The session has started it. What is made is in his hands from now on.
+    /// Records that the session has started the task. During a prep, the pizza is in the person's hands from the start.
     pub fn started(&mut self, order: &TaskStart) {
         if order.act.known() == Some(Action::Prep) {
             self.hands = Some(order.pizza.clone());
         }
     }
 
-    /// The session wants this to stop.
+    /// Tells the person to stop this task.
     pub fn stop(&mut self, attempt: &Attempt) {
         self.stops = self.task.as_ref().is_some_and(|task| task.order.attempt == *attempt);
     }
 
-    /// What the session has open now. What it has no longer, and he did not end, was ended by time or by the kitchen.
-    pub fn shows(&mut self, open: Option<OpenTask>) {
-        // He has ended it, and the session hears of it in a moment.
+    /// Updates the displayed task. If the previous task has disappeared without an answer from the person, it has timed out or has been
+    /// cancelled.
+    pub fn show_task(&mut self, open: Option<OpenTask>) {
+        // Returns true if the person has just ended this task, but the session has not processed the event yet.
         let ended = |task: &OpenTask| {
-            self.happened
+            self.events
                 .iter()
-                .any(|h| matches!(h, Happening::Ended { attempt, .. } if *attempt == task.order.attempt))
+                .any(|h| matches!(h, DeviceEvent::Ended { attempt, .. } if *attempt == task.order.attempt))
         };
         let open = open.filter(|task| !ended(task));
         let is_same = |now: &OpenTask, before: &OpenTask| now.order.attempt == before.order.attempt;
         let before = self.task.take();
         if let Some(before) = before.filter(|before| !open.as_ref().is_some_and(|now| is_same(now, before))) {
-            let why = if before.state == TaskState::Waiting { "Taken back" } else { "Too late" };
+            let why = if before.state == TaskState::Waiting { "Not started" } else { "Too late" };
             self.last = Some(format!("{why}: {} {}", before.order.act.as_str(), before.order.pizza));
             self.stops = false;
             self.begins.clear();
@@ -261,14 +276,14 @@ impl Desk {
         self.task = open;
     }
 
-    /// Something was never begun. Who lets several pass is not there.
+    /// Counts a task that expired unanswered. After several in a row, the person is considered away.
     pub fn expired(&mut self, attempt: &Attempt) {
         if self.begins.contains(attempt) {
             return;
         }
         self.expired += 1;
         if self.expired >= UNANSWERED_MAX {
-            (self.presence.wants, self.presence.unanswered, self.presence.is_there) = (false, true, false);
+            self.presence = Presence::Unresponsive;
         }
     }
 }

@@ -1,7 +1,8 @@
-//! A person who works as a device of kind `human`: the session of any other device over MQTT, and a page of its own for the tablet.
+//! A device of kind `human`: a person with a tablet. It runs the same MQTT session as other devices, and serves the tablet's page.
 //!
-//! The session keeps the protocol's rules, as it does for robots. What is different is who moves: a task is begun when the person says so
-//! (`Status::begins`), and nobody is there without a page that asks (`desk`). docs/HUMAN.md says how it is put up at a site.
+//! The session applies the protocol's rules, as for robots, with two differences. A task starts only when the person starts it
+//! (`Status::begins`), and the person is considered present only while the page is polling (`desk`). docs/operate/pages.md explains how to
+//! set this up.
 
 mod desk;
 mod page;
@@ -20,37 +21,37 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 pub use desk::AWAY_MS;
-pub use page::Doors;
+pub use page::PageAccess;
 pub use station::Station;
 
 use self::desk::Shared;
 use self::page::Tablet;
 use self::person::Person;
-use self::view::Whose;
+use self::view::Identity;
 use self::world::Hands;
 use brigade_device::runtime::{self, Runtime};
 use brigade_net::tls::Acceptor;
 use brigade_protocol::Id;
 use brigade_web::{Limits, serve_with};
 
-/// One tablet and its pages: more connections than that are not of this kitchen.
+/// Maximum number of connections. One tablet with a few open pages needs far fewer.
 const CONNECTIONS_MAX: usize = 64;
 
-/// What a person's program is told.
+/// Configuration for `run`.
 pub struct Options {
-    /// Where he stands.
+    /// Station at which the person works.
     pub station: Station,
-    /// The part of the kitchen.
+    /// Zone of the kitchen in which the person works.
     pub zone: Option<Id>,
-    /// The device's side.
+    /// Connection settings.
     pub device: runtime::Options,
-    /// Who may open the page.
-    pub doors: Doors,
-    /// The other devices are simulated: what he says that he did is done to their world.
+    /// Access rules for the page.
+    pub doors: PageAccess,
+    /// True if the other devices are simulated. The person's actions are then applied to their world.
     pub is_simulated: bool,
 }
 
-/// Serves the page on this listener and speaks to the kitchen, until told to stop.
+/// Serves the page on this listener and stays connected to the kitchen until `stop` is cancelled.
 pub async fn run(
     options: Options,
     listener: TcpListener,
@@ -60,14 +61,14 @@ pub async fn run(
     let desk = Arc::new(Shared::default());
     let station = options.station.as_str();
     let (device, kitchen) = (options.device.device.to_string(), options.device.kitchen.to_string());
-    let whose = Whose { device, kitchen, station };
-    let tablet = Tablet { desk: desk.clone(), whose, doors: Arc::new(options.doors) };
+    let identity = Identity { device, kitchen, station };
+    let tablet = Tablet { desk: desk.clone(), identity, doors: Arc::new(options.doors) };
     let hands = options.is_simulated.then(|| (Hands::of(&options.device, stop.clone()), None));
     let person = Person { station: options.station, zone: options.zone, desk, hands };
     let session = tokio::spawn(Runtime::new(person, options.device).run(stop.clone()));
     let limits = Limits { connections_max: CONNECTIONS_MAX, ..Limits::default() };
     let served = serve_with(listener, page::router(tablet), limits, acceptor, stop.clone()).await;
-    // Without its page nobody could say that anything is done.
+    // Without the page, the person could not report the end of a task, so the device must go offline too.
     stop.cancel();
     session.await.map_err(io::Error::other)?;
     served

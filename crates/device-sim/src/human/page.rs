@@ -1,7 +1,7 @@
-//! The tablet's page and what it asks: the desk as JSON, waited for, and the person's words. It serves one person and holds no data of others.
+//! The tablet's page and its HTTP API: the tablet's state as JSON with long polling, and the person's answers. It serves only one device.
 //!
-//! Who may press: whoever has the token, where there is one; and in any case no web page of elsewhere. A page is served under an address or
-//! a name that was allowed, so that no name server can make a foreign page look like ours; a word is JSON, which no form can send.
+//! Requests need the token, if one is set. Two checks protect against requests from other websites. The page must be opened by IP address
+//! or by an allowed name, which prevents DNS rebinding. Answers must be JSON, which an HTML form can't send.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,32 +15,32 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 
-use super::desk::{Refused, Shared, Word};
-use super::view::{View, Whose};
+use super::desk::{PersonAnswer, Refused, Shared};
+use super::view::{Identity, View};
 use brigade_net::clock;
 use brigade_net::secret;
 use brigade_protocol::{Attempt, Id, Verdict};
 use brigade_web::{parse_json, problems};
 
-/// How long a page waits for a change, at most: less than what makes a silent page an absent person.
+/// Maximum time for which a request waits for a change. It must be shorter than `AWAY_MS`.
 const WAIT_MAX: Duration = Duration::from_secs(3);
-/// The longest word of a person, in bytes.
+/// Maximum size of a request body, in bytes.
 const BODY_MAX: usize = 4_096;
 const POLICY: &str = "default-src 'none'; img-src data:; style-src 'self'; script-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 problems! {
     /// The token is missing or wrong.
-    Unauthenticated = 401 "unauthenticated" "Who asks is not known",
-    /// A web page of elsewhere would change something.
-    ForeignOrigin = 403 "foreign-origin" "This page is not of this tablet",
-    /// No such path.
-    UnknownRoute = 404 "unknown-route" "There is nothing here",
-    /// The task is in no state for this.
-    NotNow = 409 "not-now" "This is not asked now",
-    /// The page was opened under a name that is not allowed.
-    ForeignName = 421 "foreign-name" "The page has another name",
-    /// The JSON does not have the expected form.
-    Invalid = 422 "invalid" "The request is not valid",
+    Unauthenticated = 401 "unauthenticated" "Authentication required",
+    /// The request comes from another website's page.
+    ForeignOrigin = 403 "foreign-origin" "Foreign origin",
+    /// The path does not exist.
+    UnknownRoute = 404 "unknown-route" "Unknown route",
+    /// The task's state does not allow this answer.
+    NotNow = 409 "not-now" "Answer not expected",
+    /// The page was opened under a host name that is not allowed.
+    ForeignName = 421 "foreign-name" "Unknown host name",
+    /// The JSON does not have the expected structure.
+    Invalid = 422 "invalid" "Invalid request",
 }
 
 const FILES: [(&str, &str, &str); 4] = [
@@ -50,34 +50,31 @@ const FILES: [(&str, &str, &str); 4] = [
     ("/human.js", "text/javascript; charset=utf-8", include_str!("../../../../assets/human/human.js")),
 ];
 
-/// Who may ask.
+/// Access rules for the page.
 #[derive(Clone, Debug, Default)]
-pub struct Doors {
-    /// Names besides addresses and `localhost` under which the page may be opened.
+pub struct PageAccess {
+    /// Allowed host names, in addition to IP addresses and `localhost`.
     pub names: Vec<String>,
-    /// What is kept of the token, where one is asked for.
+    /// Digest of the token, if one is required.
     pub token: Option<String>,
 }
 
-impl Doors {
-    /// What is kept of a token.
+impl PageAccess {
+    /// Returns the digest of a token.
     pub fn digest(token: &str) -> String {
         secret::digest(token)
     }
 }
 
-/// What the routes need.
+/// State shared by all routes.
 #[derive(Clone)]
 pub struct Tablet {
-    /// The desk.
     pub desk: Arc<Shared>,
-    /// Whose it is.
-    pub whose: Whose,
-    /// Who may ask.
-    pub doors: Arc<Doors>,
+    /// Identity of the device.
+    pub identity: Identity,
+    pub doors: Arc<PageAccess>,
 }
 
-/// All routes.
 pub fn router(tablet: Tablet) -> Router {
     let desk = Router::new()
         .route("/desk", get(look))
@@ -89,25 +86,25 @@ pub fn router(tablet: Tablet) -> Router {
         router.route(path, get(async move || ([(header::CONTENT_TYPE, kind)], text)))
     });
     desk.merge(files)
-        .fallback(async || Problem::new(Kind::UnknownRoute, "the page is at /"))
+        .fallback(async || Problem::new(Kind::UnknownRoute, "this path does not exist: the page is at /"))
         .layer(axum::extract::DefaultBodyLimit::max(BODY_MAX))
-        .layer(middleware::from_fn_with_state(tablet.clone(), of_this_page))
+        .layer(middleware::from_fn_with_state(tablet.clone(), check_origin))
         .with_state(tablet)
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Asked {
-    /// The change that the page has seen.
+struct DeskQuery {
+    /// Number of the last change that the page has seen.
     #[serde(default)]
     after: Option<u64>,
 }
 
-/// The desk, once it has changed or a while has passed. Asking says that somebody is there.
-async fn look(State(tablet): State<Tablet>, Query(asked): Query<Asked>) -> Response {
+/// Returns the tablet's state after its next change or after a timeout. The request also counts as a sign that the person is present.
+async fn look(State(tablet): State<Tablet>, Query(query): Query<DeskQuery>) -> Response {
     let mut changes = tablet.desk.changes();
-    tablet.desk.change(|desk| desk.page_asks(clock::boottime_ms()));
-    if let Some(seen) = asked.after {
+    tablet.desk.change(|desk| desk.record_poll(clock::boottime_ms()));
+    if let Some(seen) = query.after {
         let _ = tokio::time::timeout(WAIT_MAX, changes.wait_for(|n| *n != seen)).await;
     }
     tablet.show()
@@ -119,21 +116,21 @@ struct PresenceBody {
     works: bool,
 }
 
-/// He takes work, or none.
+/// Sets whether the person accepts work.
 async fn presence(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) -> Response {
     match parse_json::<PresenceBody>(&headers, &body) {
         Ok(said) => {
-            tablet.desk.change(|desk| desk.wants_work(clock::boottime_ms(), said.works));
+            tablet.desk.change(|desk| desk.set_accepts_work(clock::boottime_ms(), said.works));
             tablet.show()
         }
         Err(fault) => Problem::new(Kind::Invalid, fault).into_response(),
     }
 }
 
-/// What he says about a task.
+/// Kind of answer about a task.
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum What {
+enum AnswerKind {
     Start,
     Done,
     Failed,
@@ -145,7 +142,7 @@ enum What {
 struct WordBody {
     task: Id,
     att: u32,
-    word: What,
+    word: AnswerKind,
     #[serde(default)]
     verdict: Option<Verdict>,
     #[serde(default)]
@@ -154,7 +151,7 @@ struct WordBody {
     detail: String,
 }
 
-/// He begins, is done, failed, or has stopped. Twice is once: the second time it is not asked any more.
+/// Handles an answer about a task. A repeated answer is refused, because the task's state has changed.
 async fn word(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) -> Response {
     let said = match parse_json::<WordBody>(&headers, &body) {
         Ok(said) => said,
@@ -163,22 +160,22 @@ async fn word(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) -> 
     let attempt = Attempt { id: said.task, att: said.att };
     let detail = said.detail.chars().take(200).collect();
     let word = match said.word {
-        What::Start => Word::Start,
-        What::Done => Word::Done(said.verdict),
-        What::Failed => Word::Failed(said.code, detail),
-        What::Stopped => Word::Stopped,
+        AnswerKind::Start => PersonAnswer::Start,
+        AnswerKind::Done => PersonAnswer::Done(said.verdict),
+        AnswerKind::Failed => PersonAnswer::Failed(said.code, detail),
+        AnswerKind::Stopped => PersonAnswer::Stopped,
     };
-    tracing::info!(task.id = %attempt.id, task.att = attempt.att, "The person says of {} {}: {word:?}", attempt.id, attempt.att);
-    tablet.answer(tablet.desk.change(|desk| desk.say(&attempt, word)))
+    tracing::info!(task.id = %attempt.id, task.att = attempt.att, "The person answered {}#{}: {word:?}", attempt.id, attempt.att);
+    tablet.answer(tablet.desk.change(|desk| desk.apply_answer(&attempt, word)))
 }
 
-/// There is nothing in his hands.
+/// Records that the person's hands are empty.
 async fn hands(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) -> Response {
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
     struct Empty {}
     match parse_json::<Empty>(&headers, &body) {
-        Ok(Empty {}) => tablet.answer(tablet.desk.change(|desk| desk.hands_are_empty())),
+        Ok(Empty {}) => tablet.answer(tablet.desk.change(|desk| desk.empty_hands())),
         Err(fault) => Problem::new(Kind::Invalid, fault).into_response(),
     }
 }
@@ -186,7 +183,7 @@ async fn hands(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) ->
 impl Tablet {
     fn show(&self) -> Response {
         let (change, desk) = self.desk.look();
-        let view = View::of(change, desk, self.whose.clone(), clock::boottime_ms());
+        let view = View::of(change, desk, self.identity.clone(), clock::boottime_ms());
         ([(header::CACHE_CONTROL, "no-store")], Json(view)).into_response()
     }
 
@@ -199,8 +196,8 @@ impl Tablet {
     }
 }
 
-/// Refuses names that are not ours, and words of pages of elsewhere.
-async fn of_this_page(State(tablet): State<Tablet>, request: Request, next: Next) -> Response {
+/// Rejects requests with an unknown host name, and changes requested by other websites. Adds security headers to responses.
+async fn check_origin(State(tablet): State<Tablet>, request: Request, next: Next) -> Response {
     if let Err(refused) = admit(request.headers(), request.method().is_safe(), &tablet.doors.names) {
         return refused.into_response();
     }
@@ -212,24 +209,24 @@ async fn of_this_page(State(tablet): State<Tablet>, request: Request, next: Next
     response
 }
 
-/// The page's own name, and no page of elsewhere that would change something.
+/// Checks the Host header, and for changes also the Origin header.
 fn admit(headers: &HeaderMap, is_safe: bool, names: &[String]) -> Result<(), Problem> {
     let text = |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok());
     let host = text(header::HOST).unwrap_or_default();
-    if !is_ours(host, names) {
-        let detail = "open the page by an address, or start the program with --name and this one";
+    if !is_allowed_host(host, names) {
+        let detail = "this host name is not allowed: open the page by IP address, or start `brigade human` with --name and this name";
         return Err(Problem::new(Kind::ForeignName, detail));
     }
     let origin = text(header::ORIGIN).map(|origin| origin.split_once("://").map_or("", |(_, host)| host));
     if !is_safe && origin.is_some_and(|origin| !origin.eq_ignore_ascii_case(host)) {
-        let detail = "open the page of this program";
+        let detail = "this request came from another web page: use this tablet's page";
         return Err(Problem::new(Kind::ForeignOrigin, detail));
     }
     Ok(())
 }
 
-/// An address can't be somebody else's name for this machine; a name can.
-fn is_ours(host: &str, names: &[String]) -> bool {
+/// Returns true for IP addresses and allowed names. An attacker can point a DNS name at this machine, but can't do the same with an IP address.
+fn is_allowed_host(host: &str, names: &[String]) -> bool {
     let Ok(authority) = host.parse::<axum::http::uri::Authority>() else { return false };
     let name = authority.host();
     let address = name.trim_start_matches('[').trim_end_matches(']');
@@ -237,30 +234,30 @@ fn is_ours(host: &str, names: &[String]) -> bool {
     is_address || name.eq_ignore_ascii_case("localhost") || names.iter().any(|n| n.eq_ignore_ascii_case(name))
 }
 
-/// Lets those in who have the token, where there is one.
+/// Rejects requests without the token, if one is set.
 async fn with_token(State(tablet): State<Tablet>, request: Request, next: Next) -> Response {
     let shown = request.headers().get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    let shown = shown.and_then(|value| value.strip_prefix("Bearer ")).map(|token| Doors::digest(token.trim()));
+    let shown = shown.and_then(|value| value.strip_prefix("Bearer ")).map(|token| PageAccess::digest(token.trim()));
     let is_good = |kept: &String| shown.is_some_and(|shown| secret::is_same(&shown, kept));
     if tablet.doors.token.as_ref().is_none_or(is_good) {
         return next.run(request).await;
     }
-    let refused = Problem::new(Kind::Unauthenticated, "send the token of this tablet");
+    let refused = Problem::new(Kind::Unauthenticated, "the token is missing or wrong: send this tablet's token");
     refused.with_header(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")).into_response()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::is_ours;
+    use super::is_allowed_host;
 
     #[test]
-    fn a_page_is_opened_by_an_address_or_by_a_name_that_was_allowed() {
+    fn only_ip_addresses_and_configured_host_names_are_allowed() {
         let names = ["tablet.local".to_owned()];
         for host in ["127.0.0.1:7480", "10.0.0.9", "[::1]:7480", "localhost:7480", "Tablet.local:7480"] {
-            assert!(is_ours(host, &names), "{host}");
+            assert!(is_allowed_host(host, &names), "{host}");
         }
         for host in ["evil.example:7480", "", "127.0.0.1.evil.example", "a b"] {
-            assert!(!is_ours(host, &names), "{host}");
+            assert!(!is_allowed_host(host, &names), "{host}");
         }
     }
 }

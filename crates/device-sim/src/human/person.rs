@@ -1,26 +1,25 @@
-//! The person as the session sees him: a machine whose motions begin and end when he says so.
+//! Presents a person to the session as a device. A task starts or ends when the person reports it on the tablet.
 
 use std::sync::Arc;
 
-use super::desk::{Light, Shared};
+use super::desk::{Light, Presence, Shared};
 use super::station::Station;
 use super::world::Hands;
 use brigade_device::session::{Notice, Session};
-use brigade_device::{Device, End, Happening, Status};
+use brigade_device::{Device, DeviceEvent, End, Status};
 use brigade_protocol::{Attempt, Facts, Fault, Hold, Id, Lane, Level, Millis, Mode, TaskStart, TaskState};
 
-/// So many intervals of heartbeats without an answer, and the light goes out.
+/// Number of heartbeat intervals without a response after which the controllers are considered unreachable.
 const DARK_AFTER: Millis = 3;
 
-/// A person at a tablet.
 pub struct Person {
-    /// Where he stands.
+    /// Station at which the person works.
     pub station: Station,
-    /// The part of the kitchen.
+    /// Zone of the kitchen in which the person works.
     pub zone: Option<Id>,
-    /// What he is asked and says.
+    /// State shared with the page.
     pub desk: Arc<Shared>,
-    /// His hands in a simulated world, with what they do; none in a real one.
+    /// The person's hands in the simulated world, and the task in progress. None in a real kitchen.
     pub hands: Option<(Hands, Option<TaskStart>)>,
 }
 
@@ -29,13 +28,13 @@ impl Device for Person {
         self.station.facts(self.zone.clone())
     }
 
-    /// Who is not there is a device that a person has taken out of the controller's hands: it counts for nothing until he is back.
+    /// While the person is away, the device is in MANUAL mode, so the controller gives it no tasks.
     fn status(&mut self, now: Millis) -> Status {
         self.desk.change(|desk| {
             desk.pass_time(now);
-            let is_there = desk.presence.is_there;
+            let is_there = desk.presence == Presence::Present;
             let away = !is_there && desk.hands.is_some();
-            let detail = desk.hands.as_ref().map_or(String::new(), |pizza| format!("he holds pizza {pizza}"));
+            let detail = desk.hands.as_ref().map_or(String::new(), |pizza| format!("still holds pizza {pizza}"));
             let fault = Fault { code: "PERSON_AWAY".to_owned(), lvl: Level::Urgent, task: None, detail };
             Status {
                 mode: if is_there { Mode::Automatic } else { Mode::Manual },
@@ -65,27 +64,27 @@ impl Device for Person {
 
     fn on_overdue(&mut self, _now: Millis, _lane: Lane) {}
 
-    fn poll(&mut self, _now: Millis) -> Vec<Happening> {
-        let happened = self.desk.change(|desk| desk.take_happened());
+    fn poll(&mut self, _now: Millis) -> Vec<DeviceEvent> {
+        let events = self.desk.change(|desk| desk.take_events());
         if let Some((hands, doing)) = &self.hands {
-            let did = |order: &&TaskStart| {
-                let done = |h: &Happening| matches!(h, Happening::Ended { attempt, end: End::Finished { .. } } if *attempt == order.attempt);
-                happened.iter().any(done)
+            let is_completed = |order: &&TaskStart| {
+                let done = |h: &DeviceEvent| matches!(h, DeviceEvent::Ended { attempt, end: End::Finished { .. } } if *attempt == order.attempt);
+                events.iter().any(done)
             };
-            doing.iter().filter(did).for_each(|order| hands.did(order));
+            doing.iter().filter(is_completed).for_each(|order| hands.complete(order));
         }
-        happened
+        events
     }
 
-    fn notice(&mut self, _now: Millis, notice: &Notice) {
+    fn on_notice(&mut self, _now: Millis, notice: &Notice) {
         if let Notice::Expired { attempt } = notice {
             self.desk.change(|desk| desk.expired(attempt));
         }
     }
 
-    fn look(&mut self, now: Millis, session: &Session) {
+    fn on_step(&mut self, now: Millis, session: &Session) {
         let mut open: Vec<_> = session.open_tasks().collect();
-        // What he does goes before what he will be asked.
+        // Show a task in progress before waiting tasks.
         open.sort_by_key(|task| task.state == TaskState::Waiting);
         let patience_ms = DARK_AFTER * session.heartbeat_ms();
         let answered = session.answered_at().is_some_and(|at| now < at.saturating_add(patience_ms));
@@ -95,7 +94,7 @@ impl Device for Person {
             (false, _) => Light::Nobody,
         };
         self.desk.change(|desk| {
-            desk.shows(open.into_iter().next());
+            desk.show_task(open.into_iter().next());
             (desk.light, desk.is_held) = (light, session.is_held());
         });
     }

@@ -1,46 +1,47 @@
-//! Where a person stands in for a device: what may be asked of him there, what can go wrong with it, and what he holds afterwards.
+//! The stations at which a person can replace a device. This module defines their actions, the possible failure reasons, and whether the
+//! person holds the pizza after each action.
 //!
-//! One station at a time. Who holds dough can't take a pizza out of an oven, and the kitchen reserves the exit of each bake on a hand
-//! that it believes to be free: a person who was all robots at once would let pizzas burn.
+//! A person works at only one station. Someone with free hands must take each pizza out of its oven in time. A person who worked at all
+//! stations might be holding dough at that moment, and the pizza would burn.
 
 use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, HEARTBEAT_MS, Id, Millis, ORPHAN_MS};
 
-/// The part of the line that a person stands at.
+/// Part of the line at which a person works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Station {
     /// Makes pizzas and puts them into ovens.
     BeforeOven,
     /// Takes pizzas out of ovens, slices and packs them.
     AfterOven,
-    /// Judges what others did.
+    /// Inspects pizzas.
     Inspection,
 }
 
-/// How something failed, as a person can say it.
+/// A reason that the person can choose when a task fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Reason {
-    /// The code on the wire.
+    /// Code in the device protocol.
     pub code: &'static str,
-    /// What the button says.
+    /// Label of the button.
     pub text: &'static str,
-    /// Whether his hands are empty then; else they hold what they held.
+    /// True if the person's hands are empty afterwards. If false, the person still holds the pizza if they held it before.
     #[serde(skip)]
     pub empties: bool,
 }
 
-/// It lies on the floor.
-const DROPPED: Reason = Reason { code: "DROPPED", text: "It fell down", empties: true };
-/// It is there, and of no use.
-const SPOILT: Reason = Reason { code: "SPOILT", text: "It went wrong", empties: false };
-/// Nothing was begun.
-const MISSING: Reason = Reason { code: "MISSING", text: "Something is missing for it", empties: true };
-/// Where it should go, something is.
-const BLOCKED: Reason = Reason { code: "BLOCKED", text: "I can't get there", empties: false };
-/// Where it should be, nothing is.
-const NOTHING_THERE: Reason = Reason { code: "NOTHING_THERE", text: "There is nothing", empties: true };
+/// The pizza is on the floor.
+const DROPPED: Reason = Reason { code: "DROPPED", text: "I dropped it", empties: true };
+/// The pizza is still there, but can't be used.
+const SPOILT: Reason = Reason { code: "SPOILT", text: "It is ruined", empties: false };
+/// Something needed is missing, so no pizza was made.
+const MISSING: Reason = Reason { code: "MISSING", text: "Something is missing", empties: true };
+/// The destination is occupied.
+const BLOCKED: Reason = Reason { code: "BLOCKED", text: "The way is blocked", empties: false };
+/// The source place is empty.
+const NOTHING_THERE: Reason = Reason { code: "NOTHING_THERE", text: "No pizza there", empties: true };
 
 impl Station {
-    /// What may be asked there.
+    /// Returns the actions that are possible at this station.
     fn actions(self) -> &'static [Action] {
         match self {
             Self::BeforeOven => &[Action::Prep, Action::Load, Action::Discard],
@@ -49,11 +50,11 @@ impl Station {
         }
     }
 
-    /// Who stands there, as the kitchen is told.
+    /// Returns the facts that the device publishes.
     pub fn facts(self, zone: Option<Id>) -> Facts {
         Facts {
             kind: DeviceKind::Human,
-            model: Some("a person at a tablet".to_owned()),
+            model: Some("person with a tablet".to_owned()),
             fw: env!("CARGO_PKG_VERSION").to_owned(),
             proto: 1,
             zone,
@@ -66,7 +67,7 @@ impl Station {
     }
 }
 
-/// What the kitchen counts on before it has seen him at work. A making can be stopped; what is between hands and oven runs to its end.
+/// Returns estimates for an action, used until real durations are known. Only a prep or an inspection can be stopped after it has started.
 fn facts_of(action: Action) -> ActionFacts {
     let (typ_ms, cancel): (Millis, _) = match action {
         Action::Prep => (90_000, CancelClass::Always),
@@ -78,7 +79,7 @@ fn facts_of(action: Action) -> ActionFacts {
     ActionFacts { name: action.into(), idem: action == Action::Inspect, cancel, typ_ms, max_ms: 3 * typ_ms }
 }
 
-/// How this can go wrong.
+/// Returns the possible reasons why an action can fail.
 pub fn reasons(action: Action) -> &'static [Reason] {
     match action {
         Action::Prep => &[SPOILT, DROPPED, MISSING],
@@ -91,7 +92,7 @@ pub fn reasons(action: Action) -> &'static [Reason] {
     }
 }
 
-/// What the hands hold once this was done well: Some(true) the pizza, Some(false) nothing, None what they held before.
+/// Returns whether the person holds the pizza after a successful action, or None if the action does not affect it.
 pub fn holds_after(action: Action) -> Option<bool> {
     match action {
         Action::Prep | Action::Unload => Some(true),
@@ -105,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_may_be_asked_can_fail_for_a_reason() {
+    fn every_station_action_has_failure_reason() {
         for station in [Station::BeforeOven, Station::AfterOven, Station::Inspection] {
             for action in station.actions() {
                 assert!(!reasons(*action).is_empty(), "{station:?}: {action}");
@@ -114,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn the_kitchen_believes_what_a_station_says_of_itself() {
+    fn every_station_has_valid_facts() {
         use brigade_protocol::Message;
         for station in [Station::BeforeOven, Station::AfterOven, Station::Inspection] {
             let said = Message::from(station.facts(Some("line-a".parse().unwrap())));

@@ -1,8 +1,8 @@
-//! A person at his desk, one sentence each, in front of a session without clock or broker.
+//! Tests a person at a tablet, with a real session but without a real clock or a broker.
 
 use std::sync::Arc;
 
-use super::desk::{AWAY_MS, Refused, Shared, Word};
+use super::desk::{AWAY_MS, PersonAnswer, Presence, Refused, Shared};
 use super::person::Person;
 use super::station::Station;
 use brigade_device::Device;
@@ -14,12 +14,12 @@ use brigade_protocol::{
 
 const BOOT: u64 = 7;
 
-/// A person with his session, and a controller that names whatever it has asked for.
+/// A person with a session, and a simulated controller whose leases list every instruction that it has sent.
 struct Bench {
     person: Person,
     session: Session,
     now: Millis,
-    asked: Vec<InstructionId>,
+    sent: Vec<InstructionId>,
     next: u64,
     beat: u64,
 }
@@ -38,16 +38,16 @@ impl Bench {
         let mut session = Session::new(0, BOOT, person.facts(), person.status(0));
         session.next_will();
         let outputs = session.connected(0);
-        let mut bench = Self { person, session, now: 0, asked: Vec::new(), next: 10, beat: 0 };
+        let mut bench = Self { person, session, now: 0, sent: Vec::new(), next: 10, beat: 0 };
         bench.apply(outputs);
         bench
     }
 
-    /// One who works, with his page open.
+    /// Creates a test bench. The person has opened the page and accepts work.
     fn at_work(station: Station) -> Self {
         let mut bench = Self::at(station);
-        bench.person.desk.change(|desk| desk.wants_work(0, true));
-        bench.pass(100);
+        bench.person.desk.change(|desk| desk.set_accepts_work(0, true));
+        bench.advance(100);
         bench
     }
 
@@ -57,25 +57,25 @@ impl Bench {
                 Output::Start(task) => self.person.start(self.now, &task),
                 Output::Stop(attempt) => self.person.stop(self.now, &attempt),
                 Output::Hold(held) => self.person.hold(self.now, held),
-                Output::Notice(notice) => self.person.notice(self.now, &notice),
+                Output::Notice(notice) => self.person.on_notice(self.now, &notice),
                 Output::Publish(Message::Heartbeat(beat)) => self.beat = beat.seq,
                 _ => {}
             }
         }
     }
 
-    fn hear(&mut self, message: impl Into<Message>) {
+    fn receive(&mut self, message: impl Into<Message>) {
         let outputs = self.session.receive(self.now, message.into());
         self.apply(outputs);
     }
 
-    /// Time passes as the runtime lets it, with every heartbeat answered.
-    fn pass(&mut self, ms: Millis) {
+    /// Advances time as the runtime does, and responds to every heartbeat.
+    fn advance(&mut self, ms: Millis) {
         for _ in 0..ms / 20 {
             self.now += 20;
-            let happened = self.person.poll(self.now);
+            let events = self.person.poll(self.now);
             let status = self.person.status(self.now);
-            let outputs = self.session.observe(self.now, status, happened);
+            let outputs = self.session.observe(self.now, status, events);
             self.apply(outputs);
             let outputs = self.session.tick(self.now);
             self.apply(outputs);
@@ -85,18 +85,18 @@ impl Bench {
                 epoch: Epoch(1),
                 l_ms: 3_000,
                 held: false,
-                open: self.asked.clone(),
+                open: self.sent.clone(),
             };
-            self.hear(lease);
-            self.person.look(self.now, &self.session);
+            self.receive(lease);
+            self.person.on_step(self.now, &self.session);
         }
     }
 
-    /// The same with the page open.
-    fn pass_at_desk(&mut self, ms: Millis) {
+    /// Advances time while the page is polling.
+    fn advance_with_page(&mut self, ms: Millis) {
         for _ in 0..ms / 100 {
-            self.person.desk.change(|desk| desk.page_asks(self.now));
-            self.pass(100);
+            self.person.desk.change(|desk| desk.record_poll(self.now));
+            self.advance(100);
         }
     }
 
@@ -104,12 +104,12 @@ impl Bench {
         self.next += 1;
         let index = self.next;
         let id = InstructionId { index, n: 0 };
-        self.asked.push(id);
-        self.hear(Cmd { id, boot: BOOT, epoch: Epoch(1), idx: index, ttl_ms: 5_000, op });
-        self.pass_at_desk(100);
+        self.sent.push(id);
+        self.receive(Cmd { id, boot: BOOT, epoch: Epoch(1), idx: index, ttl_ms: 5_000, op });
+        self.advance_with_page(100);
     }
 
-    fn asks(&mut self, name: &str, act: Action) {
+    fn instruct(&mut self, name: &str, act: Action) {
         let params = Params {
             oven: Some("oven1".parse().unwrap()),
             slot: Some(0),
@@ -129,9 +129,9 @@ impl Bench {
         }));
     }
 
-    fn say(&mut self, name: &str, word: Word) -> Result<(), Refused> {
-        let heard = self.person.desk.change(|desk| desk.say(&attempt(name), word));
-        self.pass_at_desk(100);
+    fn answer(&mut self, name: &str, word: PersonAnswer) -> Result<(), Refused> {
+        let heard = self.person.desk.change(|desk| desk.apply_answer(&attempt(name), word));
+        self.advance_with_page(100);
         heard
     }
 
@@ -149,95 +149,102 @@ impl Bench {
 }
 
 #[test]
-fn a_task_waits_for_the_person_and_runs_from_his_word_to_his_word() {
+fn person_starts_and_ends_task() {
     let mut bench = Bench::at_work(Station::AfterOven);
-    bench.asks("t1", Action::Unload);
-    bench.pass_at_desk(2_000);
-    assert_eq!(bench.state_of("t1"), Some(TaskState::Waiting), "a lease alone moves no person");
-    assert_eq!(bench.say("t1", Word::Done(None)), Err(Refused::NotNow));
-    assert_eq!(bench.say("t0", Word::Start), Err(Refused::NotNow), "he saw another one");
-    assert_eq!(bench.say("t1", Word::Start), Ok(()));
+    bench.instruct("t1", Action::Unload);
+    bench.advance_with_page(2_000);
+    assert_eq!(bench.state_of("t1"), Some(TaskState::Waiting), "a lease alone does not start a person's task");
+    assert_eq!(bench.answer("t1", PersonAnswer::Done(None)), Err(Refused::NotNow));
+    assert_eq!(bench.answer("t0", PersonAnswer::Start), Err(Refused::NotNow), "an answer for another task is refused");
+    assert_eq!(bench.answer("t1", PersonAnswer::Start), Ok(()));
     assert_eq!((bench.state_of("t1"), bench.holds()), (Some(TaskState::Running), vec![]));
-    bench.pass_at_desk(3_000);
-    assert_eq!(bench.say("t1", Word::Done(None)), Ok(()));
+    bench.advance_with_page(3_000);
+    assert_eq!(bench.answer("t1", PersonAnswer::Done(None)), Ok(()));
     assert_eq!(bench.state_of("t1"), Some(TaskState::Finished));
     assert_eq!(bench.holds(), [Hold { lane: 0, pizza: Some(id("p1")) }]);
-    assert_eq!(bench.say("t1", Word::Done(None)), Err(Refused::NotNow));
-    bench.asks("t2", Action::Finish);
-    assert_eq!((bench.say("t2", Word::Start), bench.say("t2", Word::Done(None))), (Ok(()), Ok(())));
+    assert_eq!(bench.answer("t1", PersonAnswer::Done(None)), Err(Refused::NotNow));
+    bench.instruct("t2", Action::Finish);
+    assert_eq!(
+        (bench.answer("t2", PersonAnswer::Start), bench.answer("t2", PersonAnswer::Done(None))),
+        (Ok(()), Ok(()))
+    );
     assert_eq!((bench.state_of("t2"), bench.holds()), (Some(TaskState::Finished), vec![]));
 }
 
 #[test]
-fn a_word_for_one_task_begins_no_other_one() {
+fn start_of_cancelled_task_does_not_start_next_task() {
     let mut bench = Bench::at_work(Station::AfterOven);
-    bench.asks("t1", Action::Unload);
-    bench.asked.clear();
-    bench.pass_at_desk(100);
-    assert_eq!(bench.say("t1", Word::Start), Ok(()), "he begins, and no lease names it");
+    bench.instruct("t1", Action::Unload);
+    bench.sent.clear();
+    bench.advance_with_page(100);
+    assert_eq!(
+        bench.answer("t1", PersonAnswer::Start),
+        Ok(()),
+        "the start is recorded although no lease lists the task"
+    );
     assert_eq!(bench.state_of("t1"), Some(TaskState::Waiting));
     bench.cmd(Op::TaskCancel(attempt("t1")));
     assert_eq!(bench.state_of("t1"), Some(TaskState::Cancelled));
-    bench.asks("t2", Action::Unload);
-    bench.pass_at_desk(1_000);
+    bench.instruct("t2", Action::Unload);
+    bench.advance_with_page(1_000);
     assert_eq!(bench.state_of("t2"), Some(TaskState::Waiting));
 }
 
 #[test]
-fn without_a_page_nobody_is_there_and_what_waits_expires() {
-    assert_eq!(Bench::at(Station::AfterOven).mode(), Mode::Manual, "who has not said that he works does not");
+fn person_is_marked_away_and_tasks_expire_after_page_is_closed() {
+    assert_eq!(Bench::at(Station::AfterOven).mode(), Mode::Manual, "the person is away until they accept work");
     let mut bench = Bench::at_work(Station::AfterOven);
     assert_eq!(bench.mode(), Mode::Automatic);
-    bench.asks("t1", Action::Unload);
-    bench.pass(AWAY_MS + 100);
+    bench.instruct("t1", Action::Unload);
+    bench.advance(AWAY_MS + 100);
     assert_eq!((bench.mode(), bench.state_of("t1")), (Mode::Manual, Some(TaskState::Expired)));
-    bench.pass_at_desk(100);
-    assert_eq!(bench.mode(), Mode::Automatic, "a page that is back brings him back");
-    bench.person.desk.change(|desk| desk.wants_work(bench.now, false));
-    bench.pass_at_desk(100);
+    bench.advance_with_page(100);
+    assert_eq!(bench.mode(), Mode::Automatic, "the person is back when the page polls again");
+    bench.person.desk.change(|desk| desk.set_accepts_work(bench.now, false));
+    bench.advance_with_page(100);
     assert_eq!(bench.mode(), Mode::Manual);
 }
 
 #[test]
-fn what_he_does_goes_on_without_a_page_and_who_holds_something_is_missed() {
+fn running_task_continues_after_page_is_closed() {
     let mut bench = Bench::at_work(Station::BeforeOven);
-    bench.asks("t1", Action::Prep);
-    assert_eq!(bench.say("t1", Word::Start), Ok(()));
-    assert_eq!(bench.holds(), [Hold { lane: 0, pizza: Some(id("p1")) }], "dough is in his hands from the start");
-    bench.pass(AWAY_MS + 100);
+    bench.instruct("t1", Action::Prep);
+    assert_eq!(bench.answer("t1", PersonAnswer::Start), Ok(()));
+    assert_eq!(bench.holds(), [Hold { lane: 0, pizza: Some(id("p1")) }], "the person holds the dough from the start");
+    bench.advance(AWAY_MS + 100);
     assert_eq!((bench.mode(), bench.state_of("t1")), (Mode::Manual, Some(TaskState::Running)));
     assert_eq!(bench.session.state().errors[0].code, "PERSON_AWAY");
-    bench.pass_at_desk(100);
-    assert_eq!(bench.say("t1", Word::Done(None)), Ok(()));
+    bench.advance_with_page(100);
+    assert_eq!(bench.answer("t1", PersonAnswer::Done(None)), Ok(()));
     assert_eq!(bench.state_of("t1"), Some(TaskState::Finished));
     assert!(bench.session.state().errors.is_empty());
 }
 
 #[test]
-fn who_lets_three_tasks_pass_is_not_there_until_he_says_so() {
+fn person_is_marked_unresponsive_after_three_unanswered_tasks() {
     let mut bench = Bench::at_work(Station::AfterOven);
     for name in ["t1", "t2", "t3"] {
         assert_eq!(bench.mode(), Mode::Automatic);
-        bench.asks(name, Action::Unload);
-        bench.pass_at_desk(6_000);
+        bench.instruct(name, Action::Unload);
+        bench.advance_with_page(6_000);
         assert_eq!(bench.state_of(name), Some(TaskState::Expired));
     }
     assert_eq!(bench.mode(), Mode::Manual);
-    assert!(bench.person.desk.look().1.presence.unanswered);
-    bench.person.desk.change(|desk| desk.wants_work(bench.now, true));
-    bench.pass_at_desk(100);
+    assert_eq!(bench.person.desk.look().1.presence, Presence::Unresponsive);
+    bench.person.desk.change(|desk| desk.set_accepts_work(bench.now, true));
+    bench.advance_with_page(100);
     assert_eq!(bench.mode(), Mode::Automatic);
 }
 
 #[test]
-fn a_failure_has_a_reason_that_says_what_he_holds() {
+fn failure_reason_determines_whether_person_still_holds_pizza() {
     for (code, holds) in [("DROPPED", 0), ("SPOILT", 1)] {
         let mut bench = Bench::at_work(Station::BeforeOven);
-        bench.asks("t1", Action::Prep);
-        bench.say("t1", Word::Start).unwrap();
-        let failed = |code: &str| Word::Failed(code.to_owned(), String::new());
-        assert_eq!(bench.say("t1", failed("TIRED")), Err(Refused::NoReason));
-        assert_eq!(bench.say("t1", failed(code)), Ok(()));
+        bench.instruct("t1", Action::Prep);
+        bench.answer("t1", PersonAnswer::Start).unwrap();
+        let failed = |code: &str| PersonAnswer::Failed(code.to_owned(), String::new());
+        assert_eq!(bench.answer("t1", failed("TIRED")), Err(Refused::NoReason));
+        assert_eq!(bench.answer("t1", failed(code)), Ok(()));
         assert_eq!((bench.state_of("t1"), bench.holds().len()), (Some(TaskState::Failed), holds), "{code}");
         assert_eq!(bench.session.state().tasks[0].code, code);
         assert!(!bench.session.state().tasks[0].detail.is_empty());
@@ -245,62 +252,66 @@ fn a_failure_has_a_reason_that_says_what_he_holds() {
 }
 
 #[test]
-fn an_inspection_ends_with_a_verdict() {
+fn inspection_requires_verdict() {
     let mut bench = Bench::at_work(Station::Inspection);
-    bench.asks("t1", Action::Inspect);
-    bench.say("t1", Word::Start).unwrap();
-    assert_eq!(bench.say("t1", Word::Done(None)), Err(Refused::NoVerdict));
-    assert_eq!(bench.say("t1", Word::Done(Some(Verdict::Unsure))), Ok(()));
+    bench.instruct("t1", Action::Inspect);
+    bench.answer("t1", PersonAnswer::Start).unwrap();
+    assert_eq!(bench.answer("t1", PersonAnswer::Done(None)), Err(Refused::NoVerdict));
+    assert_eq!(bench.answer("t1", PersonAnswer::Done(Some(Verdict::Unsure))), Ok(()));
     assert_eq!(bench.session.state().tasks[0].code, "UNSURE");
 }
 
 #[test]
-fn who_is_told_to_stop_says_when_he_has_stopped() {
+fn cancelled_task_ends_when_person_confirms_stop() {
     let mut bench = Bench::at_work(Station::BeforeOven);
-    bench.asks("t1", Action::Prep);
-    bench.say("t1", Word::Start).unwrap();
-    assert_eq!(bench.say("t1", Word::Stopped), Err(Refused::NotNow));
+    bench.instruct("t1", Action::Prep);
+    bench.answer("t1", PersonAnswer::Start).unwrap();
+    assert_eq!(bench.answer("t1", PersonAnswer::Stopped), Err(Refused::NotNow));
     bench.cmd(Op::TaskCancel(attempt("t1")));
     assert!(bench.person.desk.look().1.stops);
-    assert_eq!(bench.state_of("t1"), Some(TaskState::Running), "it is over when he says so");
-    assert_eq!(bench.say("t1", Word::Stopped), Ok(()));
+    assert_eq!(
+        bench.state_of("t1"),
+        Some(TaskState::Running),
+        "the task keeps running until the person confirms the stop"
+    );
+    assert_eq!(bench.answer("t1", PersonAnswer::Stopped), Ok(()));
     assert_eq!(bench.state_of("t1"), Some(TaskState::Cancelled));
-    assert_eq!(bench.holds().len(), 1, "the kitchen will ask him to throw it away");
+    assert_eq!(bench.holds().len(), 1, "the person still holds the pizza");
 }
 
 #[test]
-fn the_watchdog_ends_what_nobody_ends() {
+fn watchdog_ends_unfinished_task() {
     let mut bench = Bench::at_work(Station::AfterOven);
-    bench.asks("t1", Action::Unload);
-    bench.say("t1", Word::Start).unwrap();
-    bench.pass_at_desk(21_000);
+    bench.instruct("t1", Action::Unload);
+    bench.answer("t1", PersonAnswer::Start).unwrap();
+    bench.advance_with_page(21_000);
     assert_eq!(bench.state_of("t1"), Some(TaskState::Failed));
     let desk = bench.person.desk.look().1;
     assert_eq!((desk.task, desk.last.as_deref()), (None, Some("Too late: unload p1")));
-    assert_eq!(bench.say("t1", Word::Done(None)), Err(Refused::NotNow));
+    assert_eq!(bench.answer("t1", PersonAnswer::Done(None)), Err(Refused::NotNow));
 }
 
 #[test]
-fn hands_are_emptied_by_his_word_while_he_does_nothing() {
+fn person_can_report_empty_hands_only_between_tasks() {
     let mut bench = Bench::at_work(Station::BeforeOven);
-    bench.asks("t1", Action::Prep);
-    bench.say("t1", Word::Start).unwrap();
-    assert_eq!(bench.person.desk.change(|desk| desk.hands_are_empty()), Err(Refused::NotNow));
-    bench.say("t1", Word::Done(None)).unwrap();
-    assert_eq!(bench.person.desk.change(|desk| desk.hands_are_empty()), Ok(()));
-    bench.pass_at_desk(100);
+    bench.instruct("t1", Action::Prep);
+    bench.answer("t1", PersonAnswer::Start).unwrap();
+    assert_eq!(bench.person.desk.change(|desk| desk.empty_hands()), Err(Refused::NotNow));
+    bench.answer("t1", PersonAnswer::Done(None)).unwrap();
+    assert_eq!(bench.person.desk.change(|desk| desk.empty_hands()), Ok(()));
+    bench.advance_with_page(100);
     assert!(bench.holds().is_empty());
 }
 
 #[test]
-fn a_press_is_one_revision_of_the_state_and_asking_is_none() {
+fn polling_page_and_starting_task_do_not_change_published_state() {
     let mut bench = Bench::at_work(Station::AfterOven);
-    bench.asks("t1", Action::Unload);
+    bench.instruct("t1", Action::Unload);
     let (rev, change) = (bench.session.state().rev, bench.person.desk.look().0);
-    bench.pass_at_desk(1_000);
+    bench.advance_with_page(1_000);
     assert_eq!((bench.session.state().rev, bench.person.desk.look().0), (rev, change));
-    bench.asked.clear();
-    bench.pass_at_desk(100);
-    bench.say("t1", Word::Start).unwrap();
-    assert_eq!(bench.session.state().rev, rev, "that he begins is nothing that the state shows");
+    bench.sent.clear();
+    bench.advance_with_page(100);
+    bench.answer("t1", PersonAnswer::Start).unwrap();
+    assert_eq!(bench.session.state().rev, rev, "the published state does not include the start");
 }

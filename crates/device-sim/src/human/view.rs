@@ -1,46 +1,42 @@
-//! What the page shows, as JSON: spans count from now, so that no clock of a tablet matters.
+//! The page's data as JSON. Times are relative to the current time, so it does not matter if the tablet's clock is wrong.
 
 use serde::Serialize;
 
-use super::desk::{Desk, Light};
+use super::desk::{Desk, Light, Presence};
 use super::station::{Reason, Station, reasons};
 use brigade_protocol::{Action, Millis, TaskStart, TaskState};
 
-/// Who and where the desk is.
+/// Identity of the device, and its station.
 #[derive(Clone, Debug, Serialize)]
-pub struct Whose {
-    /// The device's id.
+pub struct Identity {
     pub device: String,
-    /// The kitchen's name.
     pub kitchen: String,
-    /// Where he stands.
     pub station: &'static str,
 }
 
-/// The desk.
+/// All data shown on the page.
 #[derive(Debug, Serialize)]
 pub struct View {
-    /// The number of its last change: `after=` it waits for the next one.
+    /// Number of the last change. A request that passes it as `after` waits for the next change.
     change: u64,
     #[serde(flatten)]
-    whose: Whose,
-    /// He takes work, by his last word.
+    identity: Identity,
+    /// True if the person has chosen to accept work.
     works: bool,
-    /// He did not answer, and must say again that he works.
+    /// True if the person left several tasks unanswered, and must confirm that they still accept work.
     unanswered: bool,
-    /// How far the line reaches.
+    /// Connection status.
     light: Light,
-    /// The kitchen holds him.
+    /// True while the kitchen holds this device.
     held: bool,
-    /// The pizza in his hands.
+    /// Pizza in the person's hands.
     hands: Option<String>,
-    /// What became of the last thing.
+    /// Result of the last task.
     last: Option<String>,
-    /// What he is asked, or does.
     task: Option<TaskView>,
 }
 
-/// What he is asked, or does.
+/// Task that is waiting for the person or in progress.
 #[derive(Debug, Serialize)]
 struct TaskView {
     task: String,
@@ -51,28 +47,28 @@ struct TaskView {
     from: String,
     to: String,
     state: TaskState,
-    /// Until it expires, or until its watchdog ends it.
+    /// Time until the task expires or its watchdog ends it, in milliseconds.
     ends_in_ms: Option<Millis>,
-    /// How long it shall take.
+    /// Expected duration of the task, in milliseconds.
     takes_ms: Option<Millis>,
-    /// He is told to stop.
+    /// True if the person has been told to stop.
     stops: bool,
-    /// How it can fail.
+    /// Possible failure reasons.
     reasons: &'static [Reason],
 }
 
 impl View {
-    /// The desk at this moment.
-    pub fn of(change: u64, desk: Desk, whose: Whose, now: Millis) -> Self {
+    /// Creates the page's data from the tablet's state.
+    pub fn of(change: u64, desk: Desk, identity: Identity, now: Millis) -> Self {
         let task = desk.task.as_ref().map(|task| {
             let (order, ends) = (&task.order, task.ends_at.map(|at| at.saturating_sub(now)));
             TaskView::of(order, task.state, ends, desk.stops)
         });
         Self {
             change,
-            whose,
-            works: desk.presence.wants,
-            unanswered: desk.presence.unanswered,
+            identity,
+            works: desk.presence.accepts_work(),
+            unanswered: desk.presence == Presence::Unresponsive,
             light: desk.light,
             held: desk.is_held,
             hands: desk.hands.map(|pizza| pizza.to_string()),
@@ -85,7 +81,7 @@ impl View {
 impl TaskView {
     fn of(order: &TaskStart, state: TaskState, ends_in_ms: Option<Millis>, stops: bool) -> Self {
         let action = order.act.known();
-        let (from, to) = way(order, action);
+        let (from, to) = endpoints(order, action);
         Self {
             task: order.attempt.id.to_string(),
             att: order.attempt.att,
@@ -103,8 +99,8 @@ impl TaskView {
     }
 }
 
-/// From where to where something goes; where nothing goes, what is looked at.
-fn way(order: &TaskStart, action: Option<Action>) -> (String, String) {
+/// Returns the place that the pizza comes from and the place that it goes to. For an inspection, returns the station and the stage to inspect.
+fn endpoints(order: &TaskStart, action: Option<Action>) -> (String, String) {
     let params = &order.params;
     let slot = params.slot.map_or(String::new(), |slot| format!(", slot {slot}"));
     let oven = params.oven.as_ref().map(|oven| format!("{oven}{slot}"));
@@ -121,14 +117,14 @@ fn way(order: &TaskStart, action: Option<Action>) -> (String, String) {
         Some(Action::Discard) => (oven.unwrap_or_else(hands), "the bin".to_owned()),
         Some(Action::Inspect) => {
             let station = params.station.as_ref().map_or(String::new(), ToString::to_string);
-            (station, params.stage.as_ref().map_or(String::new(), ToString::to_string))
+            (station, params.stage.as_ref().map_or(String::new(), |stage| format!("check the {stage}")))
         }
         Some(Action::Bake) | None => (String::new(), String::new()),
     }
 }
 
 impl Station {
-    /// The word that the page knows.
+    /// Returns the station's name, as used by the page.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::BeforeOven => "before-oven",

@@ -1,6 +1,6 @@
-//! For trying it out in front of simulated devices: what a person says that he did is done to their world, on `brigade-sim/v1/{kitchen}/world`.
+//! Publishes a person's actions to the world of the simulated devices, on `brigade-sim/v1/{kitchen}/world`. Used for trials without hardware.
 //!
-//! This is the physics of the simulation and no part of the protocol: in a real kitchen his hands do it, and nothing here runs.
+//! This topic replaces the physical world and is not part of the device protocol. In a real kitchen, this code is not used.
 
 use std::time::Duration;
 
@@ -13,32 +13,32 @@ use brigade_mqtt::{self as mqtt, Client, Publication, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Action, Id, TaskStart};
 
-/// More deeds wait than a person can do while a connection is made.
+/// Maximum number of queued actions. A person can't perform more than this while a connection is being opened.
 const WAITING_MAX: usize = 64;
 const GOODBYE: Duration = Duration::from_millis(500);
 
-/// Does to the simulated world what a person did.
+/// The person's hands in the simulated world.
 pub struct Hands {
     device: Id,
     deeds: mpsc::Sender<ForeignFact>,
 }
 
 impl Hands {
-    /// Hands in the world of this device's kitchen, until told to stop.
+    /// Starts a task that publishes the person's actions until `stop` is cancelled.
     pub fn of(device: &Options, stop: CancellationToken) -> Self {
         let (deeds, done) = mpsc::channel(WAITING_MAX);
         let kitchen = device.kitchen.clone();
-        tokio::spawn(tell(done, kitchen, device.brokers.clone(), device.dialer.clone(), stop));
+        tokio::spawn(publish_actions(done, kitchen, device.brokers.clone(), device.dialer.clone(), stop));
         Self { device: Id::from(device.device.clone()), deeds }
     }
 
-    /// He began it.
+    /// Reports that the person has started a task.
     pub fn begin(&self, order: &TaskStart) {
-        self.say(Deed::Started, order);
+        self.record_action(Deed::Started, order);
     }
 
-    /// He did it.
-    pub fn did(&self, order: &TaskStart) {
+    /// Reports that the person has completed a task.
+    pub fn complete(&self, order: &TaskStart) {
         let deed = match order.act.known() {
             Some(Action::Load) => Deed::Placed,
             Some(Action::Unload) => Deed::Picked,
@@ -46,10 +46,10 @@ impl Hands {
             Some(Action::Discard) => Deed::Discarded,
             Some(Action::Prep | Action::Shelve | Action::Inspect | Action::Bake) | None => Deed::Finished,
         };
-        self.say(deed, order);
+        self.record_action(deed, order);
     }
 
-    fn say(&self, ev: Deed, order: &TaskStart) {
+    fn record_action(&self, ev: Deed, order: &TaskStart) {
         let fact = ForeignFact {
             ev,
             device: self.device.clone(),
@@ -63,12 +63,14 @@ impl Hands {
             epoch: None,
         };
         if self.deeds.try_send(fact).is_err() {
-            tracing::warn!("The simulated world is not told of what the person did: no broker takes it");
+            tracing::warn!(
+                "Dropped a person's action in the simulated world: the queue is full, because no broker accepts messages"
+            );
         }
     }
 }
 
-async fn tell(
+async fn publish_actions(
     mut done: mpsc::Receiver<ForeignFact>,
     kitchen: Id,
     brokers: Vec<String>,
@@ -82,16 +84,16 @@ async fn tell(
             fact = done.recv() => fact,
         };
         let Some(fact) = fact else { return };
-        let text = serde_json::to_string(&fact).expect("a fact is plain data");
+        let text = serde_json::to_string(&fact).expect("a fact can always be serialized");
         for broker in &brokers {
             let mut options =
                 mqtt::Options::new(broker.clone(), format!("{kitchen}.hands.{:08x}", rand::random::<u32>()));
             options.dialer = dialer.clone();
             let Ok(client) = Client::connect(options) else { continue };
             let publication = Publication::new(topic.clone(), text.clone(), Qos::AtLeastOnce);
-            let is_told = client.publisher.publish_acknowledged(publication).await.is_ok();
+            let is_published = client.publisher.publish_acknowledged(publication).await.is_ok();
             client.close(GOODBYE).await;
-            if is_told {
+            if is_published {
                 break;
             }
         }

@@ -1,4 +1,4 @@
-//! The file that describes a line (TOML), and the built-in line of the demo.
+//! The line file, which configures a line of simulated devices (TOML), and the demo's built-in line.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,54 +12,51 @@ use brigade_protocol::{DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis};
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Line {
-    /// The kitchen's name.
+    /// Name of the kitchen.
     pub kitchen: Id,
-    /// Brokers, the preferred one first: `mqtt://host:port`.
+    /// Addresses of the brokers (`mqtt://host:port`), in order of preference.
     pub brokers: Vec<String>,
-    /// Who signs the brokers' certificates (PEM), where they are `mqtts://host:port`. A relative path is from the file's folder.
+    /// CA certificate (PEM) for brokers at `mqtts://host:port`. A relative path is resolved from the line file's directory.
     #[serde(default)]
     pub ca: Option<PathBuf>,
-    /// How fast the devices' own durations run, in percent of real time. Durations in instructions are taken as they are.
+    /// Speed of the devices, as a percentage of real time. Durations specified in instructions are not scaled.
     #[serde(default = "speed_pct_default")]
     pub speed_pct: u32,
-    /// Where physical facts are recorded (JSON lines); without it, in memory.
+    /// File for the record of physical events (JSON lines). If None, the events are kept in memory.
     #[serde(default)]
     pub record: Option<PathBuf>,
-    /// Interval of heartbeats, in milliseconds.
+    /// Heartbeat interval, in milliseconds.
     #[serde(default = "hb_ms_default")]
     pub hb_ms: Millis,
-    /// How long a task accepted with `after` may start after its last lease, in milliseconds; without it, 10,000.
+    /// Time after the end of the last lease within which a task accepted with `after` may still start, in milliseconds. Default: 10,000.
     #[serde(default)]
     pub orphan_ms: Option<Millis>,
-    /// Seed of the devices' chances (wrong verdicts).
+    /// Seed for the devices' random behaviour, such as wrong verdicts.
     #[serde(default)]
     pub seed: u64,
-    /// The devices.
     #[serde(rename = "device", default)]
     pub devices: Vec<DeviceLine>,
 }
 
-/// One device of a line.
+/// One device in a line.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DeviceLine {
-    /// Its name.
     pub id: DeviceId,
-    /// What it is.
     pub kind: DeviceKind,
-    /// Its grippers, slots or views.
+    /// Numbers of the device's grippers, slots or camera views.
     #[serde(default = "lanes_default")]
     pub lanes: Vec<Lane>,
-    /// Cameras: which stages they judge.
+    /// Stages that the device inspects. Only for cameras.
     #[serde(default)]
     pub stages: Vec<Id>,
-    /// Where it stands.
+    /// Zone of the kitchen that the device is in.
     #[serde(default)]
     pub zone: Option<Id>,
-    /// Its key at the brokers, where they ask for one: its user name is its id.
+    /// The device's password for the brokers, if they require one. The user name is the device's ID.
     #[serde(default)]
     pub key: Option<String>,
-    /// What is wrong with it.
+    /// Simulated faults.
     #[serde(default)]
     pub faults: Faults,
 }
@@ -76,42 +73,31 @@ fn lanes_default() -> Vec<Lane> {
     vec![0]
 }
 
-/// The most characters of an explanation.
+/// Maximum length of an error explanation, in characters.
 const WHY_MAX: usize = 1_000;
 
-/// Why a line does not run.
+/// Reason why a line can't run.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// The file can't be read.
     #[error("the line file {} can't be read: {why}", path.display())]
-    Read {
-        /// Which file.
-        path: PathBuf,
-        /// What went wrong.
-        why: String,
-    },
-    /// A key that no line has.
+    Read { path: PathBuf, why: String },
+    /// The file has an unknown key.
     #[error("the line file has an unknown key {key:?}: {why}")]
     UnknownKey {
-        /// Which key.
         key: String,
-        /// Where, and which keys there are.
+        /// Position of the key, and the allowed keys.
         why: String,
     },
-    /// The file says something that can't be.
-    #[error("the line file can't be understood: {why}")]
+    /// The file is invalid.
+    #[error("the line file is invalid: {why}")]
     Form {
-        /// What, and where.
+        /// Description and position of the error.
         why: String,
     },
     /// The record can't be written.
     #[error("the record {} can't be written: {why}", path.display())]
-    Record {
-        /// Which file.
-        path: PathBuf,
-        /// What went wrong.
-        why: String,
-    },
+    Record { path: PathBuf, why: String },
 }
 
 impl Line {
@@ -120,19 +106,19 @@ impl Line {
         let read = std::fs::read_to_string(path);
         let text = read.map_err(|error| Error::Read { path: path.to_owned(), why: error.to_string() })?;
         let line = Self::parse(&text)?;
-        // A device's folder can then be put anywhere.
+        // The path is relative to the file, so that the directory can be moved.
         let ca = line.ca.map(|ca| path.parent().unwrap_or(Path::new("")).join(ca));
         Ok(Self { ca, ..line })
     }
 
-    /// Understands the text of a line file.
+    /// Parses and checks the text of a line file.
     pub fn parse(text: &str) -> Result<Self, Error> {
-        let line: Self = toml::from_str(text).map_err(|error| misunderstood(&error))?;
+        let line: Self = toml::from_str(text).map_err(|error| parse_error(&error))?;
         line.check()?;
         Ok(line)
     }
 
-    /// The line of the demo: two robots before the oven, four ovens of one slot, two robots after it, three cameras.
+    /// Returns the demo's line: two before-oven robots, four ovens with one slot each, two after-oven robots, and three cameras.
     pub fn built_in(kitchen: Id, brokers: Vec<String>) -> Self {
         let kinds = [
             ("robot1", DeviceKind::BeforeOven, None),
@@ -148,10 +134,10 @@ impl Line {
             ("camera3", DeviceKind::Camera, Some("finish")),
         ];
         let device = |(id, kind, stage): (&str, DeviceKind, Option<&str>)| DeviceLine {
-            id: id.parse().expect("built-in names are ids"),
+            id: id.parse().expect("built-in names are valid IDs"),
             kind,
             lanes: lanes_default(),
-            stages: stage.map(|stage| stage.parse().expect("built-in names are ids")).into_iter().collect(),
+            stages: stage.map(|stage| stage.parse().expect("built-in names are valid IDs")).into_iter().collect(),
             zone: None,
             key: None,
             faults: Faults::default(),
@@ -165,20 +151,20 @@ impl Line {
         let mut ids = BTreeSet::new();
         let twice = self.devices.iter().find(|device| !ids.insert(&device.id));
         if let Some(device) = twice {
-            return Err(Error::Form { why: format!("device {} stands there twice", device.id) });
+            return Err(Error::Form { why: format!("device {} is listed twice", device.id) });
         }
         if self.brokers.is_empty() {
-            return Err(Error::Form { why: "brokers: at least one is needed".to_owned() });
+            return Err(Error::Form { why: "brokers is empty: list at least one broker".to_owned() });
         }
         if self.speed_pct == 0 || self.hb_ms == 0 {
-            return Err(Error::Form { why: "speed_pct and hb_ms are greater than 0".to_owned() });
+            return Err(Error::Form { why: "speed_pct and hb_ms must be greater than 0".to_owned() });
         }
         Ok(())
     }
 }
 
-fn misunderstood(error: &toml::de::Error) -> Error {
-    // It shows the line of the file, which may have any length.
+fn parse_error(error: &toml::de::Error) -> Error {
+    // The message quotes the invalid part of the file, which can be very long.
     let why: String = error.to_string().trim().chars().take(WHY_MAX).collect();
     let key = error.message().strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
     match key {
@@ -210,7 +196,7 @@ mod tests {
     "#;
 
     #[test]
-    fn a_line_file_says_which_devices_there_are() {
+    fn line_file_is_parsed() {
         let line = Line::parse(FILE).unwrap();
         assert_eq!(line.devices.len(), 3);
         assert_eq!((line.devices[1].lanes.clone(), line.devices[1].faults.slow_pct), (vec![0, 1], 200));
@@ -218,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_key_is_named() {
+    fn parse_error_contains_unknown_key() {
         for (from, to, key) in
             [("speed_pct", "sped_pct", "sped_pct"), ("slow_pct", "slow", "slow"), ("stages", "stage", "stage")]
         {
@@ -228,13 +214,13 @@ mod tests {
     }
 
     #[test]
-    fn two_devices_of_one_name_are_refused() {
+    fn duplicate_device_id_is_rejected() {
         let error = Line::parse(&FILE.replace("camera1", "robot1")).unwrap_err();
         assert!(error.to_string().contains("robot1"), "{error}");
     }
 
     #[test]
-    fn the_built_in_line_has_eleven_devices() {
+    fn built_in_line_has_eleven_devices() {
         let line = Line::built_in("k1".parse().unwrap(), vec!["mqtt://127.0.0.1:1883".to_owned()]);
         assert_eq!(line.devices.len(), 11);
         line.check().unwrap();

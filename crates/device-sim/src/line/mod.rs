@@ -1,6 +1,6 @@
-//! A line: all simulated devices of one kitchen in one process, each with its own connection, on one physical world.
+//! A line: all simulated devices of a kitchen, running in one process. They share a simulated world, and each has its own connection.
 //!
-//! Devices can be crashed, killed and revived one by one through the `LineHandle`; their world goes on.
+//! The `LineHandle` can cut and restore the power of individual devices. The world keeps its state.
 
 mod config;
 
@@ -12,24 +12,24 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 pub use self::config::{DeviceLine, Error, Line};
-use super::sim::{self, Faults, Knobs, Machine, MachineOptions, Place, Record, World, facts_of};
+use super::sim::{self, FaultHandle, Faults, Machine, MachineOptions, Place, Record, World, facts_of};
 use brigade_device::runtime::{Options, Runtime};
 use brigade_history::DeviceFact;
 use brigade_net::tls::Dialer;
 use brigade_protocol::{DeviceId, Facts, Id, Lane};
 
-/// A running line. Dropping it is a power cut of the whole kitchen.
+/// A running line. Dropping it cuts the power of all devices.
 pub struct LineHandle {
     line: Line,
     dialer: Dialer,
     world: Arc<World>,
     stop: CancellationToken,
-    knobs: BTreeMap<DeviceId, Knobs>,
+    knobs: BTreeMap<DeviceId, FaultHandle>,
     running: Mutex<BTreeMap<DeviceId, JoinHandle<()>>>,
     followers: Vec<JoinHandle<()>>,
 }
 
-/// Runs all devices of a line until told to stop.
+/// Runs all devices of a line until `stop` is cancelled.
 pub async fn run(line: Line, stop: CancellationToken) -> Result<(), Error> {
     let handle = start(line, stop.clone())?;
     stop.cancelled().await;
@@ -37,7 +37,7 @@ pub async fn run(line: Line, stop: CancellationToken) -> Result<(), Error> {
     Ok(())
 }
 
-/// Starts all devices of a line; the handle turns their knobs. Must be called within a tokio runtime.
+/// Starts all devices of a line. Must be called within a tokio runtime.
 pub fn start(line: Line, stop: CancellationToken) -> Result<LineHandle, Error> {
     let record = match &line.record {
         Some(path) => {
@@ -46,14 +46,15 @@ pub fn start(line: Line, stop: CancellationToken) -> Result<LineHandle, Error> {
         None => Record::in_memory(),
     };
     let world = Arc::new(World::new(record));
-    let knobs = line.devices.iter().map(|device| (device.id.clone(), Knobs::new(device.faults.clone()))).collect();
+    let knobs =
+        line.devices.iter().map(|device| (device.id.clone(), FaultHandle::new(device.faults.clone()))).collect();
     let dialer = line.ca.as_deref().map(Dialer::trusting).transpose();
     let dialer = dialer.map_err(|error| Error::Form { why: format!("ca: {error}") })?.unwrap_or_default();
     let follow = |broker: &String| {
         let (world, kitchen) = (world.clone(), line.kitchen.clone());
         tokio::spawn(sim::follow(world, kitchen, broker.clone(), dialer.clone(), stop.clone()))
     };
-    // Robots of other makes tell the world without a key: where brokers ask for one there is nobody to hear, and we would knock for ever.
+    // `follow` receives reports from other manufacturers' robots. It has no password, so brokers that require one would reject it.
     let is_open = line.devices.iter().all(|device| device.key.is_none());
     let followers = line.brokers.iter().filter(|_| is_open).map(follow).collect();
     let handle = LineHandle { line, dialer, world, stop, knobs, running: Mutex::default(), followers };
@@ -64,17 +65,16 @@ pub fn start(line: Line, stop: CancellationToken) -> Result<LineHandle, Error> {
 }
 
 impl LineHandle {
-    /// The world, with its record.
+    /// Returns the simulated world. It also contains the record of events.
     pub fn world(&self) -> &Arc<World> {
         &self.world
     }
 
-    /// The devices of the line.
     pub fn devices(&self) -> impl Iterator<Item = &DeviceId> {
         self.line.devices.iter().map(|device| &device.id)
     }
 
-    /// Turns the knobs of a device. False if there is none of that name.
+    /// Changes the simulated faults of a device. Returns false if the line has no such device.
     pub fn change_faults(&self, device: &DeviceId, change: impl FnOnce(&mut Faults)) -> bool {
         let knobs = self.knobs.get(device);
         if let Some(knobs) = knobs {
@@ -83,7 +83,8 @@ impl LineHandle {
         knobs.is_some()
     }
 
-    /// Cuts a device's power: its connection breaks, its memory is gone, what it holds stays where it is.
+    /// Cuts a device's power. The device loses its connection and its memory; its pizzas stay where they are. Returns false if the power was
+    /// already off.
     pub fn kill(&self, device: &DeviceId) -> bool {
         let running = self.running().remove(device);
         if let Some(task) = &running {
@@ -96,19 +97,19 @@ impl LineHandle {
         running.is_some()
     }
 
-    /// Gives a device its power back, with a new boot. False if it has it, or if there is none of that name.
+    /// Restores a device's power, with a new boot ID. Returns false if the power was already on, or if the device does not exist.
     pub fn revive(&self, device: &DeviceId) -> bool {
         let is_dead = self.running().get(device).is_none_or(JoinHandle::is_finished);
         let known = self.line.devices.iter().find(|line| line.id == *device).filter(|_| is_dead);
         known.map(|line| self.power_up(line)).is_some()
     }
 
-    /// Cuts a device's power and gives it back at once: a reboot.
+    /// Reboots a device: cuts its power and restores it immediately.
     pub fn crash(&self, device: &DeviceId) -> bool {
         self.kill(device) && self.revive(device)
     }
 
-    /// A person takes away what lies on a lane. What it was.
+    /// Removes the pizza from a lane, as a person would, and returns the pizza's ID.
     pub fn clear(&self, device: &DeviceId, lane: Lane) -> Option<Id> {
         let pizza = self.world.take_away(&Place::new(device.clone(), lane))?;
         let fact =
@@ -117,7 +118,7 @@ impl LineHandle {
         Some(pizza)
     }
 
-    /// Waits until all devices have ended; they do when the line's token is cancelled.
+    /// Waits until all devices have stopped. They stop when the line's token is cancelled.
     pub async fn join(mut self) {
         let running = std::mem::take(&mut *self.running());
         for task in running.into_values().chain(self.followers.drain(..)) {
@@ -145,7 +146,7 @@ impl LineHandle {
         self.running().insert(device.id.clone(), task);
     }
 
-    /// The brokers of the line, each device beginning with another one: the loss of a broker concerns some of them.
+    /// Returns the brokers, starting with a different one for each device, so that the loss of one broker affects only some devices.
     fn brokers_of(&self, device: &DeviceLine) -> Vec<String> {
         let mut brokers = self.line.brokers.clone();
         let position = self.line.devices.iter().position(|d| d.id == device.id).unwrap_or(0);

@@ -1,8 +1,8 @@
-//! What each kind of simulated device can do, and how long it usually takes.
+//! Capabilities of each kind of simulated device, with typical durations.
 
 use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, Lane, Millis, ORPHAN_MS};
 
-/// What a kind of device can do, with durations at this speed (in percent of real time).
+/// Returns the facts for a kind of device. Typical durations are scaled to `speed_pct`, a percentage of real time.
 pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Millis) -> Facts {
     use CancelClass::{Always, Never, UntilStart};
     let action = |name: Action, cancel, real_ms: Millis| {

@@ -1,40 +1,40 @@
-//! Fault knobs of one simulated device, changeable while it runs.
+//! Simulated faults of one device. They can be changed while the device is running.
 
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use brigade_device::runtime::Wire;
+use brigade_device::runtime::LinkFaults;
 use brigade_protocol::Message;
 
-/// What is wrong with a device. All off by default.
+/// Faults of a device. All are off by default.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Faults {
-    /// It says and hears nothing; what moves goes on moving.
+    /// No message is sent or received. Running tasks continue.
     pub silent: bool,
-    /// How long things take, in percent of what they should: 200 is half speed.
+    /// Duration of tasks, as a percentage of the normal duration: 200 means half speed. Bakes are not affected.
     pub slow_pct: u32,
-    /// Motion hangs; heart and watchdog work.
+    /// Tasks make no progress. Heartbeats and the watchdog still work.
     pub stuck: bool,
-    /// Motion hangs and so does the watchdog; the heart beats.
+    /// Tasks make no progress, and the watchdog is broken. Heartbeats still work.
     pub frozen: bool,
-    /// Its emergency stop is pressed: what moves stands still, and heat goes on.
+    /// The emergency stop is pressed: motion stops, but heat stays on.
     pub estop: bool,
-    /// It refuses every new task as REJECTED_BUSY.
+    /// All new tasks are refused with REJECTED_BUSY.
     pub refuse: bool,
-    /// Every task fails half-way as JAMMED.
+    /// All tasks except bakes fail halfway through, with the code JAMMED.
     pub fail: bool,
-    /// Every state is sent twice.
+    /// Every state message is sent twice.
     pub double_report: bool,
-    /// So many of the next states are lost on the way.
+    /// Number of state messages that will be lost, starting with the next one.
     pub lost_reports: u32,
-    /// Camera: how often a good step is judged FAIL, in percent.
+    /// Camera: percentage of good steps that are judged FAIL.
     pub wrong_verdict_pct: u8,
-    /// Camera: how often it can't tell (UNSURE), in percent.
+    /// Camera: percentage of steps that are judged UNSURE.
     pub unsure_pct: u8,
-    /// Oven: `on_overdue` does nothing, the heat stays on.
+    /// Oven: `on_overdue` does not switch the heat off.
     pub heat_stays_on: bool,
 }
 
@@ -57,28 +57,28 @@ impl Default for Faults {
     }
 }
 
-/// The knobs of one device, shared by whoever turns them.
+/// Shared handle to the faults of one device.
 #[derive(Clone, Debug, Default)]
-pub struct Knobs(Arc<Mutex<Faults>>);
+pub struct FaultHandle(Arc<Mutex<Faults>>);
 
-impl Knobs {
-    /// Knobs in this position.
+impl FaultHandle {
+    /// Creates a handle with these faults.
     pub fn new(faults: Faults) -> Self {
         Self(Arc::new(Mutex::new(faults)))
     }
 
-    /// Their position now.
+    /// Returns a copy of the current faults.
     pub fn get(&self) -> Faults {
         self.0.lock().clone()
     }
 
-    /// Turns them.
+    /// Changes the faults.
     pub fn change(&self, change: impl FnOnce(&mut Faults)) {
         change(&mut self.0.lock());
     }
 }
 
-impl Wire for Knobs {
+impl LinkFaults for FaultHandle {
     fn copies(&mut self, message: &Message) -> u8 {
         let is_state = matches!(message, Message::State(_));
         let mut copies = 1;
@@ -95,7 +95,7 @@ impl Wire for Knobs {
         copies
     }
 
-    fn hears(&self) -> bool {
+    fn can_receive(&self) -> bool {
         !self.get().silent
     }
 

@@ -1,6 +1,7 @@
-//! Robots of other makes in the same kitchen: what they do to the world comes over MQTT, on `brigade-sim/v1/{kitchen}/world`.
+//! Other manufacturers' robots in a simulated kitchen. They publish their changes to the simulated world over MQTT, on
+//! `brigade-sim/v1/{kitchen}/world`.
 //!
-//! This is the physics of the simulation and no part of the device protocol: a real robot moves real pizzas.
+//! This topic replaces the physical world and is not part of the device protocol: a real robot moves real pizzas.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,64 +15,58 @@ use brigade_mqtt::{Client, Event, Options, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Id, Lane};
 
-/// Wait before the next attempt to connect.
+/// Time between attempts to connect.
 const BACK_OFF: Duration = Duration::from_millis(500);
 
-/// What a foreign robot did.
+/// Action of a foreign robot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Deed {
-    /// It began a task; a `prep` puts the dough into its gripper.
+    /// The robot started a task. For a `prep`, the dough is now in its gripper.
     Started,
-    /// It ended a task well.
+    /// The robot completed a task successfully.
     Finished,
-    /// It ended a task badly.
+    /// A task failed.
     Failed,
-    /// It put the pizza into a slot.
+    /// The robot put the pizza into a slot.
     Placed,
-    /// It took the pizza out of a slot.
+    /// The robot took the pizza out of a slot.
     Picked,
-    /// It packed the pizza.
+    /// The robot packed the pizza.
     Packed,
-    /// It threw the pizza away, from its gripper or, where it names one, from a slot.
+    /// The robot threw the pizza away. The pizza was in the specified slot, or in the gripper if no slot is specified.
     Discarded,
 }
 
-/// One message on the world's topic.
+/// A message on the world's topic.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ForeignFact {
-    /// What happened.
     pub ev: Deed,
-    /// Which robot did it.
+    /// Robot that performed the action.
     pub device: Id,
-    /// Its lane.
+    /// Lane of the robot.
     #[serde(default)]
     pub lane: Lane,
-    /// Which oven.
     #[serde(default)]
     pub oven: Option<Id>,
-    /// Which slot.
     #[serde(default)]
     pub slot: Option<Lane>,
-    /// Which pizza.
     #[serde(default)]
     pub pizza: Option<Id>,
-    /// Which task.
     #[serde(default)]
     pub task: Option<Id>,
-    /// Which attempt.
     #[serde(default)]
     pub att: Option<u32>,
-    /// Which action, for `started`.
+    /// Action, for `started`.
     #[serde(default)]
     pub act: Option<Id>,
-    /// Under which epoch it was instructed, for the record.
+    /// Epoch of the instruction, for the record.
     #[serde(default)]
     pub epoch: Option<u64>,
 }
 
 impl ForeignFact {
-    /// Does it to the world, and writes it down; a mishap is written down as `failed`.
+    /// Applies this fact to the world and records it. If the move is impossible, records `failed`.
     pub fn happen(&self, world: &World) {
         let gripper = Place::new(self.device.clone(), self.lane);
         let slot = self.oven.clone().map(|oven| Place::new(oven, self.slot.unwrap_or(0)));
@@ -94,7 +89,7 @@ impl ForeignFact {
             (Deed::Failed, _) | (Deed::Placed | Deed::Picked, None) => "failed",
         };
         let fact = self.fact(event);
-        // Whoever clears a place need not know what lay there.
+        // A robot that clears a place may not know which pizza was there.
         let pizza = gone.or_else(|| fact.pizza.clone());
         world.record().write(DeviceFact { pizza, ..fact });
     }
@@ -127,7 +122,7 @@ impl ForeignFact {
     }
 }
 
-/// Follows the world's topic on one broker until told to stop, over as many connections as it takes.
+/// Applies the facts published on one broker until `stop` is cancelled. Reconnects if the connection is lost.
 pub async fn follow(world: Arc<World>, kitchen: Id, broker: String, dialer: Dialer, stop: CancellationToken) {
     while !stop.is_cancelled() {
         let mut options = Options::new(broker.clone(), format!("{kitchen}.world.{:08x}", rand::random::<u32>()));
@@ -151,7 +146,7 @@ async fn listen(world: &World, mut client: Client) {
         let Event::Message(message) = event else { continue };
         match serde_json::from_slice::<ForeignFact>(message.payload()) {
             Ok(fact) => fact.happen(world),
-            Err(error) => tracing::warn!(%error, "A fact of a foreign robot can't be read"),
+            Err(error) => tracing::warn!(%error, "Ignored an invalid message from a foreign robot"),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! A simulated machine: robot, oven or camera. It moves things in the world, as slowly and as badly as its knobs say.
+//! A simulated robot, oven or camera. It moves pizzas in the simulated world, with the delays and failures specified by its fault settings.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,30 +6,29 @@ use std::sync::Arc;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use super::faults::{Faults, Knobs};
-use super::world::{Mishap, Place, World};
+use super::faults::{FaultHandle, Faults};
+use super::world::{ImpossibleMove, Place, World};
 use brigade_device::session::Notice;
-use brigade_device::{Device, End, Happening, Status};
+use brigade_device::{Device, DeviceEvent, End, Status};
 use brigade_history::DeviceFact;
 use brigade_protocol::{Action, Attempt, DeviceId, Facts, Hold, Id, Lane, Millis, TaskStart, Verdict};
 
-/// How often sensors are looked at, in milliseconds.
+/// Interval at which sensors are read, in milliseconds.
 const SENSE_MS: Millis = 20;
-/// Attempts whose epoch is remembered for the record.
+/// Maximum number of attempts for which the epoch is remembered.
 const EPOCHS_MAX: usize = 1_024;
 
-/// What a machine is built from.
+/// Configuration of a simulated machine.
 #[derive(Clone, Debug)]
 pub struct MachineOptions {
-    /// Its name.
     pub id: DeviceId,
-    /// Who it is and what it can do.
+    /// Identity and capabilities of the machine.
     pub facts: Facts,
-    /// Its boot, for the record; the runtime gets the same.
+    /// Boot ID for the record. The runtime uses the same ID.
     pub boot: u64,
-    /// Its faults.
-    pub knobs: Knobs,
-    /// Seed of its chances.
+    /// Simulated faults of the machine.
+    pub knobs: FaultHandle,
+    /// Seed for the machine's random behaviour.
     pub seed: u64,
 }
 
@@ -40,35 +39,35 @@ pub struct Machine {
     world: Arc<World>,
     chance: StdRng,
     motions: Vec<Motion>,
-    /// What it remembers to hold; lost at a reboot, when only the sensors are left.
+    /// Pizzas that the machine remembers holding. A reboot clears this memory. The sensors then show only which lanes are occupied.
     known: BTreeMap<Lane, Id>,
-    happened: Vec<Happening>,
+    events: Vec<DeviceEvent>,
     is_held: bool,
     polled_at: Millis,
-    /// Under which epoch attempts were instructed, for the record.
+    /// Epoch of the instruction for each attempt, for the record.
     epochs: BTreeMap<Attempt, u64>,
 }
 
-/// A task on its way.
+/// A task in progress.
 struct Motion {
     order: TaskStart,
     action: Action,
-    /// How long it takes in all.
+    /// Total duration, in microseconds.
     total_us: u64,
-    /// How much of it is done.
+    /// Time already spent on the task, in microseconds.
     done_us: u64,
-    /// Load, unload: the pizza has changed hands, at half of the way.
+    /// Load and unload: true once the pizza has been handed over, halfway through the task.
     is_handed_over: bool,
 }
 
 impl Machine {
-    /// A machine at power-up. What lies on it lies on it still.
+    /// Creates a machine that has just been powered up. Pizzas that it held before are still there.
     pub fn new(options: MachineOptions, world: Arc<World>) -> Self {
         let name = Id::from(options.id.clone());
         let chance = StdRng::seed_from_u64(options.seed ^ options.boot);
-        let (known, epochs, happened, motions) = (BTreeMap::new(), BTreeMap::new(), Vec::new(), Vec::new());
+        let (known, epochs, events, motions) = (BTreeMap::new(), BTreeMap::new(), Vec::new(), Vec::new());
         let machine =
-            Self { name, options, world, chance, motions, known, happened, is_held: false, polled_at: 0, epochs };
+            Self { name, options, world, chance, motions, known, events, is_held: false, polled_at: 0, epochs };
         machine.record("booted", None, |_| {});
         machine
     }
@@ -90,7 +89,8 @@ impl Machine {
         self.world.record().write(entry);
     }
 
-    /// Moves on by so much time. Heat goes on while motion is held, stuck or frozen.
+    /// Advances all motions to `now`. Bakes continue even if the machine is held or its emergency stop is pressed. A stuck or frozen machine
+    /// makes no progress at all.
     fn advance(&mut self, now: Millis, faults: &Faults) {
         let passed_us = now.saturating_sub(self.polled_at) * 1_000;
         self.polled_at = now;
@@ -103,7 +103,7 @@ impl Machine {
         }
     }
 
-    /// What a motion does in the world, half-way and at its end. Some(end) when it is over.
+    /// Applies a motion's effects to the world, halfway through and at the end. Returns the result once the motion has ended.
     fn act(&mut self, motion: &mut Motion, faults: &Faults) -> Option<End> {
         let is_half_way = motion.done_us * 2 >= motion.total_us;
         if is_half_way && faults.fail && motion.action != Action::Bake {
@@ -118,8 +118,8 @@ impl Machine {
         (motion.done_us >= motion.total_us).then(|| self.complete(&motion.order, motion.action, faults))
     }
 
-    /// Half-way through, the pizza changes hands.
-    fn hand_over(&mut self, order: &TaskStart, action: Action) -> Result<(), Mishap> {
+    /// Moves the pizza between gripper and slot, halfway through a load or unload.
+    fn hand_over(&mut self, order: &TaskStart, action: Action) -> Result<(), ImpossibleMove> {
         let Some(slot) = slot_of(order) else { return Ok(()) };
         let gripper = self.place(order.lane);
         let (from, to, event) = match action {
@@ -142,7 +142,7 @@ impl Machine {
         Ok(())
     }
 
-    /// What is done once the motion is over.
+    /// Applies the effects of a completed motion.
     fn complete(&mut self, order: &TaskStart, action: Action, faults: &Faults) -> End {
         let gripper = self.place(order.lane);
         let mut code = String::new();
@@ -172,7 +172,7 @@ impl Machine {
         if from.device == self.name {
             self.known.remove(&from.lane);
         }
-        // What leaves is what lay there, whatever the instruction called it.
+        // Record the pizza that was actually there, even if the instruction specified a different one.
         if let Some(pizza) = gone {
             self.record(event, Some(order), |entry| entry.pizza = Some(pizza.to_string()));
         }
@@ -199,10 +199,10 @@ impl Machine {
         };
         let code = (!code.is_empty()).then_some(code);
         self.record(event, Some(&motion.order), |entry| entry.code = code);
-        self.happened.push(Happening::Ended { attempt: motion.order.attempt.clone(), end });
+        self.events.push(DeviceEvent::Ended { attempt: motion.order.attempt.clone(), end });
     }
 
-    /// In how many milliseconds something that it does changes by itself, if nothing disturbs it: half-way, or at the end.
+    /// Returns the time until a motion next reaches its halfway point or its end, in milliseconds, assuming that no fault setting changes.
     pub fn next_change_ms(&self) -> Option<Millis> {
         let faults = self.options.knobs.get();
         let left_us = |motion: &Motion| {
@@ -274,7 +274,7 @@ impl Device for Machine {
     }
 
     fn on_overdue(&mut self, now: Millis, lane: Lane) {
-        // It is too late for this pizza whatever happens now; without heat it does not catch fire.
+        // The pizza is burnt, but without heat it won't catch fire.
         self.world.pass_time(now);
         if !self.options.knobs.get().heat_stays_on {
             self.world.cool(&self.place(lane));
@@ -291,7 +291,7 @@ impl Device for Machine {
         self.on_overdue(now, lane);
     }
 
-    fn poll(&mut self, now: Millis) -> Vec<Happening> {
+    fn poll(&mut self, now: Millis) -> Vec<DeviceEvent> {
         let faults = self.options.knobs.get();
         self.advance(now, &faults);
         self.world.pass_time(now);
@@ -301,13 +301,13 @@ impl Device for Machine {
                 Some(end) => self.end(&motion, end),
                 None => {
                     let pct = u8::try_from(motion.done_us * 100 / motion.total_us.max(1)).unwrap_or(100).min(99);
-                    self.happened.push(Happening::Progress { attempt: motion.order.attempt.clone(), pct });
+                    self.events.push(DeviceEvent::Progress { attempt: motion.order.attempt.clone(), pct });
                     going_on.push(motion);
                 }
             }
         }
         self.motions.append(&mut going_on);
-        std::mem::take(&mut self.happened)
+        std::mem::take(&mut self.events)
     }
 
     fn next_poll(&self, now: Millis) -> Option<Millis> {
@@ -315,7 +315,7 @@ impl Device for Machine {
         Some(now + left_us.map_or(SENSE_MS, |left_us| left_us.div_ceil(1_000)).clamp(1, SENSE_MS))
     }
 
-    fn notice(&mut self, _now: Millis, notice: &Notice) {
+    fn on_notice(&mut self, _now: Millis, notice: &Notice) {
         match notice {
             Notice::Instructed { id, epoch, op, attempt } => {
                 if let Some(attempt) = attempt.clone().filter(|_| op == "task.start") {
@@ -363,20 +363,20 @@ fn verdict_text(verdict: Verdict) -> &'static str {
     }
 }
 
-/// The mean temperature of an oven's chamber over a bake: a few degrees around what a stone oven is set to. It follows from the
-/// attempt, so that a seed gives the same kitchen again.
+/// Returns the mean chamber temperature of a bake, in tenths of a degree Celsius: 317.0 to 322.9 °C, as in a stone oven. It is derived from
+/// the attempt, so that the same seed gives the same results.
 fn chamber_dc(order: &TaskStart) -> i32 {
     let spread: u32 = order.attempt.id.as_str().bytes().map(u32::from).sum::<u32>() + order.attempt.att;
     3_170 + i32::try_from(spread % 60).unwrap_or(0)
 }
 
-/// The oven slot that an instruction names.
+/// Returns the oven slot that an instruction specifies.
 fn slot_of(order: &TaskStart) -> Option<Place> {
     Some(Place::new(order.params.oven.clone()?, order.params.slot?))
 }
 
-/// The place on a shelf that an instruction names; without one, the first of `shelf`.
+/// Returns the place on a shelf that an instruction specifies. Default: the first place on the shelf `shelf`.
 fn shelf_of(order: &TaskStart) -> Place {
     let shelf = order.params.shelf.clone().or_else(|| "shelf".parse().ok());
-    Place::new(shelf.expect("shelf is an id"), order.params.slot.unwrap_or(0))
+    Place::new(shelf.expect("shelf is a valid ID"), order.params.slot.unwrap_or(0))
 }

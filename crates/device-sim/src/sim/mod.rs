@@ -1,7 +1,7 @@
-//! Simulated robots, ovens and cameras on one physical world, for the demo, for tests and for trials without hardware.
+//! Simulated robots, ovens and cameras in a shared physical world, for the demo, for tests and for trials without hardware.
 //!
-//! The world is what is true: it outlives reboots, and no controller ever sees it. Devices know only what their sensors and
-//! their memory tell them. `Record` writes down what happened physically, outside all controllers.
+//! The world knows where each pizza really is. Its state survives reboots, and controllers can't access it. Devices know only what their
+//! sensors and their memory tell them. `Record` logs physical events, independently of the controllers.
 
 mod facts;
 mod faults;
@@ -11,8 +11,8 @@ mod record;
 mod world;
 
 pub use facts::facts_of;
-pub use faults::{Faults, Knobs};
+pub use faults::{FaultHandle, Faults};
 pub use foreign::{Deed, ForeignFact, follow};
 pub use machine::{Machine, MachineOptions};
 pub use record::Record;
-pub use world::{Mishap, Place, World};
+pub use world::{ImpossibleMove, Place, World};

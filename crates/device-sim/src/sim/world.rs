@@ -1,6 +1,6 @@
-//! The physical world: what lies in which gripper, slot and shelf, and what heat does to it. It outlives reboots.
+//! The simulated world: the pizzas in grippers, in slots and on shelves, and the effect of heat on them. It survives reboots.
 //!
-//! Two things can't be in one place: what would collide is a mishap, and the pizza stays where it was.
+//! A place holds at most one pizza. A move to an occupied place fails, and the pizza stays where it was.
 
 use std::collections::BTreeMap;
 
@@ -15,28 +15,27 @@ use brigade_protocol::{Id, Lane, Millis};
 pub struct Place {
     /// The device or shelf.
     pub device: Id,
-    /// Which lane of it.
+    /// Lane of the device, or place on the shelf.
     pub lane: Lane,
 }
 
 impl Place {
-    /// This lane of this device.
     pub fn new(device: impl Into<Id>, lane: Lane) -> Self {
         Self { device: device.into(), lane }
     }
 }
 
-/// What physics did not allow.
+/// A physically impossible move.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mishap {
-    /// There is nothing to take.
+pub enum ImpossibleMove {
+    /// The source is empty.
     NothingThere,
-    /// Something is there already.
+    /// The target is occupied.
     Blocked,
 }
 
-impl Mishap {
-    /// The code of the failure that a device reports.
+impl ImpossibleMove {
+    /// Returns the failure code that a device reports.
     pub fn code(self) -> &'static str {
         match self {
             Self::NothingThere => "NOTHING_THERE",
@@ -45,9 +44,9 @@ impl Mishap {
     }
 }
 
-/// What lies somewhere.
+/// A pizza and its condition.
 #[derive(Clone, Debug)]
-struct Lying {
+struct PizzaState {
     pizza: Id,
     is_burnt: bool,
 }
@@ -59,95 +58,97 @@ struct Heat {
 }
 
 #[derive(Debug, Default)]
-struct Things {
-    lying: BTreeMap<Place, Lying>,
+struct Contents {
+    pizzas: BTreeMap<Place, PizzaState>,
     heat: BTreeMap<Place, Heat>,
 }
 
 /// The world, shared by all simulated devices of a kitchen.
 #[derive(Debug)]
 pub struct World {
-    things: Mutex<Things>,
+    contents: Mutex<Contents>,
     record: Record,
 }
 
 impl World {
-    /// An empty kitchen.
+    /// Creates an empty kitchen.
     pub fn new(record: Record) -> Self {
-        Self { things: Mutex::default(), record }
+        Self { contents: Mutex::default(), record }
     }
 
-    /// The record of this world.
     pub fn record(&self) -> &Record {
         &self.record
     }
 
-    /// What lies there.
+    /// Returns the pizza in this place.
     pub fn pizza_at(&self, place: &Place) -> Option<Id> {
-        self.things().lying.get(place).map(|lying| lying.pizza.clone())
+        self.contents().pizzas.get(place).map(|found| found.pizza.clone())
     }
 
-    /// Which lanes of a device are occupied.
+    /// Returns the occupied lanes of a device.
     pub fn occupied(&self, device: &Id) -> Vec<Lane> {
-        self.things().lying.keys().filter(|place| place.device == *device).map(|place| place.lane).collect()
+        let first = Place { device: device.clone(), lane: Lane::MIN };
+        let contents = self.contents();
+        let places = contents.pizzas.range(first..).map(|(place, _)| place);
+        places.take_while(|place| place.device == *device).map(|place| place.lane).collect()
     }
 
-    /// Dough comes into a gripper.
-    pub fn make(&self, at: Place, pizza: Id) -> Result<(), Mishap> {
-        let mut things = self.things();
-        if things.lying.contains_key(&at) {
-            return Err(Mishap::Blocked);
+    /// Puts new dough into a gripper.
+    pub fn make(&self, at: Place, pizza: Id) -> Result<(), ImpossibleMove> {
+        let mut contents = self.contents();
+        if contents.pizzas.contains_key(&at) {
+            return Err(ImpossibleMove::Blocked);
         }
-        things.lying.insert(at, Lying { pizza, is_burnt: false });
+        contents.pizzas.insert(at, PizzaState { pizza, is_burnt: false });
         Ok(())
     }
 
-    /// Something goes from one place to another. What it was.
-    pub fn carry(&self, from: &Place, to: Place) -> Result<Id, Mishap> {
-        let mut things = self.things();
-        if !things.lying.contains_key(from) {
-            return Err(Mishap::NothingThere);
+    /// Moves a pizza from one place to another, and returns its ID.
+    pub fn carry(&self, from: &Place, to: Place) -> Result<Id, ImpossibleMove> {
+        let mut contents = self.contents();
+        if !contents.pizzas.contains_key(from) {
+            return Err(ImpossibleMove::NothingThere);
         }
-        if things.lying.contains_key(&to) {
-            return Err(Mishap::Blocked);
+        if contents.pizzas.contains_key(&to) {
+            return Err(ImpossibleMove::Blocked);
         }
-        let lying = things.lying.remove(from).ok_or(Mishap::NothingThere)?;
-        let pizza = lying.pizza.clone();
-        things.heat.remove(from);
-        things.lying.insert(to, lying);
+        let found = contents.pizzas.remove(from).ok_or(ImpossibleMove::NothingThere)?;
+        let pizza = found.pizza.clone();
+        contents.heat.remove(from);
+        contents.pizzas.insert(to, found);
         Ok(pizza)
     }
 
-    /// Something is put somewhere by a robot whose grippers this world does not know.
-    pub fn put(&self, at: Place, pizza: Id) -> Result<(), Mishap> {
+    /// Puts a pizza into a place, for a robot whose grippers are not part of this world.
+    pub fn put(&self, at: Place, pizza: Id) -> Result<(), ImpossibleMove> {
         self.make(at, pizza)
     }
 
-    /// Something leaves the kitchen: packed, or thrown away.
+    /// Removes a pizza from the kitchen, because it was packed or thrown away.
     pub fn take_away(&self, from: &Place) -> Option<Id> {
-        let mut things = self.things();
-        things.heat.remove(from);
-        things.lying.remove(from).map(|lying| lying.pizza)
+        let mut contents = self.contents();
+        contents.heat.remove(from);
+        contents.pizzas.remove(from).map(|found| found.pizza)
     }
 
-    /// The heat of a slot is on: what lies there burns from this moment on.
+    /// Switches on the heat in a slot. A pizza that is still there at `burns_at` burns.
     pub fn heat(&self, slot: Place, burns_at: Millis) {
-        self.things().heat.insert(slot, Heat { burns_at });
+        self.contents().heat.insert(slot, Heat { burns_at });
     }
 
-    /// The heat of a slot goes off.
+    /// Switches off the heat in a slot.
     pub fn cool(&self, slot: &Place) {
-        self.things().heat.remove(slot);
+        self.contents().heat.remove(slot);
     }
 
-    /// Lets time pass: what lies in a hot slot for too long burns.
+    /// Advances time: pizzas that have been in a hot slot for too long burn.
     pub fn pass_time(&self, now: Millis) {
-        let mut things = self.things();
-        let Things { lying, heat } = &mut *things;
+        let mut contents = self.contents();
+        let Contents { pizzas, heat } = &mut *contents;
         for (slot, _) in heat.iter().filter(|(_, heat)| now >= heat.burns_at) {
-            if let Some(lying) = lying.get_mut(slot).filter(|lying| !lying.is_burnt) {
-                lying.is_burnt = true;
-                let pizza = Some(lying.pizza.to_string());
+            if let Some(found) = pizzas.get_mut(slot).filter(|found| !found.is_burnt) {
+                found.is_burnt = true;
+                let pizza = Some(found.pizza.to_string());
                 self.record.write(DeviceFact {
                     pizza,
                     slot: Some(slot.lane),
@@ -157,7 +158,7 @@ impl World {
         }
     }
 
-    fn things(&self) -> MutexGuard<'_, Things> {
-        self.things.lock()
+    fn contents(&self) -> MutexGuard<'_, Contents> {
+        self.contents.lock()
     }
 }

@@ -1,8 +1,8 @@
-//! Hold and resume: by an instruction, by `all/cmd` for the zone, and by what the lease says about the zone.
+//! Hold and resume. A hold comes from an instruction, from `all/cmd` for the zone, or from the lease.
 
 use brigade_protocol::{Millis, ZoneOp};
 
-/// Who holds the device. It moves only when nobody does.
+/// The holds that apply to the device. The device moves only if there are none.
 #[derive(Debug, Default)]
 pub(super) struct Holding {
     by_instruction: bool,
@@ -18,8 +18,8 @@ impl Holding {
         self.by_instruction || self.by_zone || self.by_lease
     }
 
-    /// A hold or resume for this device; obeyed only if decided later than the last one. None: it came too late.
-    pub(super) fn instruction_says(&mut self, is_held: bool, idx: u64) -> Option<Option<bool>> {
+    /// Applies a hold or resume for this device. Returns None if a newer one has already been applied.
+    pub(super) fn apply_instruction(&mut self, is_held: bool, idx: u64) -> Option<Option<bool>> {
         if idx <= self.instruction_idx {
             return None;
         }
@@ -27,8 +27,8 @@ impl Holding {
         Some(self.change(|holding| holding.by_instruction = is_held))
     }
 
-    /// A hold or resume for the zone; obeyed only if decided later than the last one.
-    pub(super) fn zone_says(&mut self, op: ZoneOp, idx: u64, now: Millis) -> Option<bool> {
+    /// Applies a hold or resume for the zone, unless a newer one has already been applied.
+    pub(super) fn apply_zone_instruction(&mut self, op: ZoneOp, idx: u64, now: Millis) -> Option<bool> {
         if idx <= self.zone_idx {
             return None;
         }
@@ -37,14 +37,15 @@ impl Holding {
         let is_held = op == ZoneOp::Hold;
         self.change(|holding| {
             holding.by_zone = is_held;
-            // The lease tells the same in slow motion: a resume need not wait for it.
+            // The last lease may still contain the zone's old hold. Clear it, so that a resume takes effect immediately and not only with
+            // the next lease.
             holding.by_lease &= is_held;
         })
     }
 
-    /// The lease's word on the zone. It ends a hold by `all/cmd` whose resume was lost, but only if the heartbeat that it
-    /// answers was sent after that hold came in.
-    pub(super) fn lease_says(&mut self, is_held: bool, sent_at: Millis) -> Option<bool> {
+    /// Applies the `held` flag of a lease. If the flag is false, this also ends an earlier hold by `all/cmd`, because the resume may have
+    /// been lost. The lease must answer a heartbeat that was sent after the hold arrived.
+    pub(super) fn apply_lease_hold(&mut self, is_held: bool, sent_at: Millis) -> Option<bool> {
         self.change(|holding| {
             holding.by_lease = is_held;
             if !is_held && sent_at > holding.zone_at {
@@ -53,7 +54,7 @@ impl Holding {
         })
     }
 
-    /// Some(held) if the device as a whole began or ceased to be held.
+    /// Applies a change. Returns the device's new hold status if it differs from the old one.
     fn change(&mut self, change: impl FnOnce(&mut Self)) -> Option<bool> {
         let before = self.is_held();
         change(self);

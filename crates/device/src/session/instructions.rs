@@ -1,4 +1,4 @@
-//! What a device does with a `cmd`: the checks in their order, then the op (rules 2, 3, 5, 7, 10).
+//! Handles `cmd`: checks each instruction, then carries out its operation (rules 2, 3, 5, 7, 10).
 
 use super::task::fits;
 use super::tasks::Found;
@@ -8,43 +8,44 @@ use brigade_protocol::{
     TaskStart,
 };
 
-/// Bounds of `hb_ms` in `config.set`, in milliseconds.
+/// Range of `hb_ms` in `config.set`, in milliseconds.
 const HEARTBEAT_MS: std::ops::RangeInclusive<Millis> = 50..=10_000;
 /// Largest `orphan_ms` in `config.set`, in milliseconds.
 const ORPHAN_MS_MAX: Millis = 600_000;
 
 impl Session {
-    pub(super) fn obey(&mut self, now: Millis, cmd: Cmd) {
+    pub(super) fn execute_instruction(&mut self, now: Millis, cmd: Cmd) {
         let attempt = cmd.attempt();
         let op = cmd.op.name().to_owned();
         let notice = Notice::Instructed { id: cmd.id, epoch: cmd.epoch, op, attempt: attempt.clone() };
         self.out.push(Output::Notice(notice));
         self.see_epoch(now, cmd.epoch);
         if cmd.boot != self.boot {
-            return self.answer(now, cmd.id, attempt, CommandResult::StaleBoot);
+            return self.record_result(now, cmd.id, attempt, CommandResult::StaleBoot);
         }
         if cmd.epoch < self.fence {
-            return self.answer(now, cmd.id, attempt, CommandResult::StaleEpoch);
+            return self.record_result(now, cmd.id, attempt, CommandResult::StaleEpoch);
         }
         if self.memory.knows(cmd.id) || self.tasks.knows(cmd.id) {
-            // Whoever repeats it has not seen the answer: show it again, and do nothing.
-            return self.show();
+            // The controller repeated the instruction because it did not receive the result. Publish the state again, and do nothing else.
+            return self.publish_state_again();
         }
-        match self.act_on(now, &cmd) {
-            Some(result) => self.answer(now, cmd.id, attempt, result),
-            None => self.show(),
+        match self.carry_out(now, &cmd) {
+            Some(result) => self.record_result(now, cmd.id, attempt, result),
+            None => self.publish_state_again(),
         }
     }
 
-    /// Shows the state, unless it has changed (by a higher epoch): then it is published anyway, under its next `rev`.
-    fn show(&mut self) {
+    /// Publishes the state again. If the state has just changed, `finish` publishes it anyway, with the next `rev`.
+    fn publish_state_again(&mut self) {
         if !self.is_changed {
-            self.say(self.state());
+            self.send(self.state());
         }
     }
 
-    /// Obeys the op. None: it is answered by the state itself.
-    fn act_on(&mut self, now: Millis, cmd: &Cmd) -> Option<CommandResult> {
+    /// Carries out the operation and returns its result. Returns None for `state.get` and `facts.get`, whose only result is the published
+    /// messages.
+    fn carry_out(&mut self, now: Millis, cmd: &Cmd) -> Option<CommandResult> {
         match &cmd.op {
             Op::TaskStart(task) => Some(self.accept(now, cmd.id, task, cmd.ttl_ms)),
             Op::TaskCancel(attempt) => Some(self.cancel(now, cmd.id, attempt)),
@@ -52,7 +53,7 @@ impl Session {
             Op::Resume => Some(self.hold(false, cmd.idx)),
             Op::StateGet => None,
             Op::FactsGet => {
-                self.say(self.facts.clone());
+                self.send(self.facts.clone());
                 None
             }
             Op::ConfigSet(setting) => Some(self.configure(setting)),
@@ -63,12 +64,18 @@ impl Session {
         }
     }
 
-    /// Records what became of an instruction.
-    pub(super) fn answer(&mut self, now: Millis, id: InstructionId, attempt: Option<Attempt>, result: CommandResult) {
+    /// Records the result of an instruction.
+    pub(super) fn record_result(
+        &mut self,
+        now: Millis,
+        id: InstructionId,
+        attempt: Option<Attempt>,
+        result: CommandResult,
+    ) {
         self.is_changed |= self.memory.record(id, result);
         match result {
             CommandResult::Done => self.memory.remember(now, id),
-            // The same instruction may come again with the right boot or epoch, and must be obeyed then.
+            // The same instruction may be sent again with the correct boot ID or epoch, and must then be carried out.
             CommandResult::StaleBoot | CommandResult::StaleEpoch => {}
             CommandResult::Duplicate
             | CommandResult::RejectedMode
@@ -87,7 +94,7 @@ impl Session {
             return CommandResult::Duplicate;
         }
         if let Some(refusal) = self.refusal(task) {
-            // The refusal is the device's word that this attempt never runs.
+            // The controller relies on the refusal as proof that this attempt never runs.
             self.memory.remember_attempt(now, task.attempt.clone());
             return refusal;
         }
@@ -98,7 +105,7 @@ impl Session {
         CommandResult::Done
     }
 
-    /// Why this task is not accepted (rule 5).
+    /// Returns why this task is refused, or None if it is acceptable (rule 5).
     fn refusal(&self, task: &TaskStart) -> Option<CommandResult> {
         let Some(action) = task.act.known().filter(|action| self.facts.action(*action).is_some()) else {
             return Some(CommandResult::RejectedUnsupported);
@@ -107,7 +114,7 @@ impl Session {
             return Some(CommandResult::RejectedMode);
         }
         let is_valid = self.facts.lanes.contains(&task.lane) && task.params.missing(action).is_none();
-        if !is_valid || !self.can_wait_for(task) || self.is_too_long_a_bake(task) {
+        if !is_valid || !self.can_wait_for(task) || self.exceeds_bake_limit(task) {
             return Some(CommandResult::RejectedInvalid);
         }
         let is_delayed = matches!(task.after, Some(After::Delay { .. }));
@@ -115,16 +122,17 @@ impl Session {
         if !self.status.accepts || is_lane_busy || self.tasks.is_full(task.lane) {
             return Some(CommandResult::RejectedBusy);
         }
-        self.misfit(task, action, is_delayed)
+        self.refusal_for_content(task, action, is_delayed)
     }
 
-    /// No oven bakes for longer than it declares (rule 9).
-    fn is_too_long_a_bake(&self, task: &TaskStart) -> bool {
+    /// Returns true if the bake would take longer than the oven allows (rule 9).
+    fn exceeds_bake_limit(&self, task: &TaskStart) -> bool {
         let declared = task.act.known().filter(|act| *act == Action::Bake).and_then(|act| self.facts.action(act));
         declared.is_some_and(|bake| bake.max_ms > 0 && task.params.ms.is_some_and(|ms| ms > bake.max_ms))
     }
 
-    /// An oven waits for its own slot; anybody waits for time.
+    /// Returns true if the device supports the task's start condition. Every device can wait for a delay, but only ovens can wait for an
+    /// event, and only in the task's own slot.
     fn can_wait_for(&self, task: &TaskStart) -> bool {
         match task.after {
             Some(After::Event { lane, .. }) => self.facts.kind == DeviceKind::Oven && lane == task.lane,
@@ -132,8 +140,8 @@ impl Session {
         }
     }
 
-    /// What is on the lane and in the way, or not on the lane and needed. What waits is looked at when it starts.
-    fn misfit(&self, task: &TaskStart, action: Action, is_delayed: bool) -> Option<CommandResult> {
+    /// Returns the reason for refusal if the lane's content does not suit the task. Delayed tasks are checked when they start.
+    fn refusal_for_content(&self, task: &TaskStart, action: Action, is_delayed: bool) -> Option<CommandResult> {
         let holds = self.tasks.named(&self.status.holds);
         let is_empty = !holds.iter().any(|hold| hold.lane == task.lane);
         let waits_for_loading = task.after.is_some() && !is_delayed && is_empty;
@@ -161,7 +169,7 @@ impl Session {
                         self.out.push(Output::Stop(attempt.clone()));
                         CommandResult::Done
                     }
-                    // It runs to its natural end (rule 10).
+                    // The task can no longer be cancelled, and runs to completion (rule 10).
                     Some(CancelClass::UntilStart | CancelClass::Never) | None => CommandResult::RejectedUnsupported,
                 }
             }
@@ -169,7 +177,7 @@ impl Session {
     }
 
     fn hold(&mut self, is_held: bool, idx: u64) -> CommandResult {
-        match self.holding.instruction_says(is_held, idx) {
+        match self.holding.apply_instruction(is_held, idx) {
             Some(change) => {
                 self.hold_changed(change);
                 CommandResult::Done
@@ -190,7 +198,7 @@ impl Session {
         self.facts.hb_ms = setting.hb_ms.unwrap_or(self.facts.hb_ms);
         self.facts.orphan_ms = setting.orphan_ms.unwrap_or(self.facts.orphan_ms);
         self.pulse.set_interval(self.facts.hb_ms);
-        self.say(self.facts.clone());
+        self.send(self.facts.clone());
         CommandResult::Done
     }
 
@@ -202,7 +210,7 @@ impl Session {
         CommandResult::Done
     }
 
-    /// Heat off, whatever the slot does (rule 9).
+    /// Switches off the heat of a slot, even during a bake (rule 9).
     fn heat_off(&mut self, now: Millis, lane: Lane) -> CommandResult {
         if self.facts.kind != DeviceKind::Oven {
             return CommandResult::RejectedUnsupported;
@@ -224,7 +232,7 @@ impl Session {
             self.is_changed = true;
             return CommandResult::Done;
         }
-        // Forgotten already, or not over yet: nothing is acknowledged twice or too early.
+        // An unknown attempt must already have been acknowledged. An attempt that has not ended can't be acknowledged yet.
         if self.tasks.is_open(attempt) { CommandResult::RejectedBusy } else { CommandResult::Done }
     }
 }

@@ -1,21 +1,21 @@
-//! What was heard: ids of instructions, attempts that are over and acknowledged, results (rules 2, 3 and 7).
+//! Remembers received instructions, acknowledged attempts, and the results of instructions (rules 2, 3 and 7).
 //!
-//! RAM is enough: after a reboot the boot differs, and everything of the former life is refused.
+//! Nothing needs to be stored on disk: each reboot changes the boot ID, and the device refuses everything that was sent to an earlier boot.
 
 use std::collections::VecDeque;
 
 use brigade_protocol::{Attempt, CommandResult, InstructionId, InstructionResult, Millis};
 
-/// Results that `state` shows.
+/// Maximum number of results in `state`.
 const RESULTS_MAX: usize = 32;
-/// How long an id is remembered at least, in milliseconds.
+/// Minimum time for which an ID is remembered, in milliseconds.
 const REMEMBERED_MS: Millis = 10_000;
-/// How many are remembered even when they are older.
+/// Minimum number of IDs that are remembered, whatever their age.
 const REMEMBERED_MIN: usize = 512;
-/// How many are remembered at most, whatever their age: a flood must not eat the memory.
+/// Maximum number of IDs, whatever their age, so that a flood of messages can't exhaust the memory.
 const REMEMBERED_MAX: usize = 8_192;
 
-/// What was heard.
+/// Instructions, attempts and results that the device remembers.
 #[derive(Debug, Default)]
 pub(super) struct Memory {
     instructions: Recent<InstructionId>,
@@ -40,7 +40,7 @@ impl Memory {
         self.attempts.push(now, attempt);
     }
 
-    /// Records what became of an instruction. True if `state` shows something new by it.
+    /// Records the result of an instruction. Returns true if `state` changes.
     pub(super) fn record(&mut self, id: InstructionId, res: CommandResult) -> bool {
         let result = InstructionResult { id, res };
         if self.results.contains(&result) {
@@ -59,7 +59,7 @@ impl Memory {
     }
 }
 
-/// The latest of something, with the time when each was remembered.
+/// The most recent items, each with the time when it was added.
 #[derive(Debug)]
 struct Recent<T> {
     items: VecDeque<(Millis, T)>,
@@ -78,12 +78,12 @@ impl<T: PartialEq> Recent<T> {
 
     fn push(&mut self, now: Millis, item: T) {
         self.items.push_back((now, item));
-        while self.items.len() > REMEMBERED_MIN && self.is_front_spare(now) {
+        while self.items.len() > REMEMBERED_MIN && self.can_forget_oldest(now) {
             self.items.pop_front();
         }
     }
 
-    fn is_front_spare(&self, now: Millis) -> bool {
+    fn can_forget_oldest(&self, now: Millis) -> bool {
         let is_old = self.items.front().is_some_and(|(at, _)| now.saturating_sub(*at) > REMEMBERED_MS);
         is_old || self.items.len() > REMEMBERED_MAX
     }

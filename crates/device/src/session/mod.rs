@@ -1,8 +1,8 @@
-//! The session of a device with whoever controls it: every rule of the device protocol, and nothing else.
+//! The session between a device and its controller. It implements every rule of the device protocol, and nothing else.
 //!
-//! It is told what came in, what the machine reports and what time it is, and answers with outputs. It reads no clock, draws
-//! nothing, does no I/O and never panics on a message. `runtime` and the simulation drive it.
-//! The rules are numbered as in docs/device-protocol.md; each file names those that it holds.
+//! The caller passes in messages, the device's status and the time, and gets outputs back. The session reads no clock, uses no randomness,
+//! does no I/O, and never panics on a message. `runtime` and the simulation call it. Rule numbers refer to docs/devices/protocol.md; each
+//! file names the rules that it implements.
 
 mod holding;
 mod instructions;
@@ -24,13 +24,13 @@ use self::memory::Memory;
 use self::overdue::Overdue;
 use self::pulse::Pulse;
 use self::tasks::Tasks;
-use super::firmware::{End, Happening, Status};
+use super::firmware::{DeviceEvent, End, Status};
 use brigade_protocol::{
     self as protocol, AllCmd, CommandResult, Condition, Conn, ConnState, DeviceKind, Epoch, Facts, Fence, Leader,
     LeaderState, Leaf, Lease, Message, Millis, State,
 };
 
-/// A device's session: from power-up to the next.
+/// The protocol state of a device, from power-up to power-down.
 #[derive(Debug)]
 pub struct Session {
     boot: u64,
@@ -54,7 +54,7 @@ pub struct Session {
 }
 
 impl Session {
-    /// A session that begins at power-up. `boot` is random. An oven that finds a slot occupied acts at its first tick (rule 9).
+    /// Creates a session at power-up. `boot` is random. If an oven's slot is occupied, the next call reports it as overdue (rule 9).
     pub fn new(now: Millis, boot: u64, facts: Facts, status: Status) -> Self {
         let is_oven = facts.kind == DeviceKind::Oven;
         let pulse = Pulse::new(facts.hb_ms);
@@ -81,56 +81,58 @@ impl Session {
         }
     }
 
-    /// The will of the next connection (rule 1): to be called once before each attempt to connect.
+    /// Returns the will for the next connection (rule 1). Call this method once before each connection attempt.
     pub fn next_will(&mut self) -> Conn {
         self.connection += 1;
         self.conn(ConnState::Lost)
     }
 
-    /// What is said before a deliberate end of the connection.
-    pub fn goodbye(&self) -> Conn {
+    /// Returns the message to publish before closing the connection on purpose.
+    pub fn goodbye_message(&self) -> Conn {
         self.conn(ConnState::Offline)
     }
 
-    /// Connected and subscribed: say who I am, how I am, and ask for a lease (rule 1).
+    /// Handles a new connection: publishes the connection status, the facts and the state, and requests a lease (rule 1). Call this method
+    /// after subscribing.
     pub fn connected(&mut self, now: Millis) -> Vec<Output> {
         self.is_connected = true;
         self.pulse.connected(now);
-        self.say(self.conn(ConnState::Online));
-        self.say(self.facts.clone());
+        self.send(self.conn(ConnState::Online));
+        self.send(self.facts.clone());
         self.is_changed = true;
         self.beat(now);
         self.finish(now)
     }
 
-    /// The connection is gone. What runs goes on (rule 8).
+    /// Handles the loss of the connection. Running tasks continue (rule 8).
     pub fn disconnected(&mut self) {
         self.is_connected = false;
     }
 
-    /// Takes a message as it came in. What can't be read is counted and, where its id can be read, refused.
+    /// Handles a raw message. Malformed messages are counted. If a malformed instruction has a readable ID, it is also refused.
     pub fn receive_bytes(&mut self, now: Millis, leaf: Leaf, is_retained: bool, bytes: &[u8]) -> Vec<Output> {
         match Message::decode(leaf, bytes) {
-            // What a broker kept proves nothing: only who is in charge is learned from it, and epochs only grow.
+            // Retained messages may be outdated, so they are ignored. The leader announcement is an exception: epochs never decrease, so an
+            // outdated one does no harm.
             Ok(message) if !is_retained || leaf == Leaf::Leader => self.receive(now, message),
             Ok(_) => Vec::new(),
             Err(_) => {
                 self.malformed += 1;
                 if let Some(id) = protocol::instruction_id_of(bytes).filter(|_| leaf == Leaf::Cmd && !is_retained) {
-                    self.answer(now, id, None, CommandResult::RejectedInvalid);
+                    self.record_result(now, id, None, CommandResult::RejectedInvalid);
                 }
                 self.finish(now)
             }
         }
     }
 
-    /// Takes a message. Those that are not for devices are ignored.
+    /// Handles a decoded message. Messages that are not meant for devices are ignored.
     pub fn receive(&mut self, now: Millis, message: Message) -> Vec<Output> {
         match message {
-            Message::Cmd(cmd) => self.obey(now, cmd),
-            Message::Lease(lease) => self.take_lease(now, &lease),
-            Message::AllCmd(cmd) => self.obey_all(now, &cmd),
-            Message::Leader(leader) => self.hear_of_leader(now, leader),
+            Message::Cmd(cmd) => self.execute_instruction(now, cmd),
+            Message::Lease(lease) => self.apply_lease(now, &lease),
+            Message::AllCmd(cmd) => self.execute_zone_instruction(now, &cmd),
+            Message::Leader(leader) => self.apply_leader_announcement(now, leader),
             Message::Conn(_)
             | Message::Facts(_)
             | Message::State(_)
@@ -140,16 +142,16 @@ impl Session {
         self.finish(now)
     }
 
-    /// Takes the machine's status and what happened at it.
-    pub fn observe(&mut self, now: Millis, status: Status, happenings: Vec<Happening>) -> Vec<Output> {
-        for happening in happenings {
-            match happening {
-                Happening::Progress { attempt, pct } => self.is_changed |= self.tasks.progress(&attempt, pct),
-                Happening::Ended { attempt, end } => self.end(now, &attempt, end),
-                Happening::Seen(observation) => self.say(observation),
+    /// Handles the device's current status, and the events since the last call.
+    pub fn observe(&mut self, now: Millis, status: Status, events: Vec<DeviceEvent>) -> Vec<Output> {
+        for event in events {
+            match event {
+                DeviceEvent::Progress { attempt, pct } => self.is_changed |= self.tasks.progress(&attempt, pct),
+                DeviceEvent::Ended { attempt, end } => self.end(now, &attempt, end),
+                DeviceEvent::Seen(observation) => self.send(observation),
             }
         }
-        // What a person says that he begins is nothing that the state shows.
+        // `begins` is not part of the published state, so a change that affects only `begins` must not publish a new state.
         self.status.begins.clone_from(&status.begins);
         if status != self.status {
             self.tasks.lanes_changed(&status.holds);
@@ -160,7 +162,7 @@ impl Session {
         self.finish(now)
     }
 
-    /// Lets time pass: heartbeats, expiries, watchdogs, overdue pizzas, tasks that fall due.
+    /// Advances the session to this time: sends heartbeats, starts and expires tasks, and checks for tasks and pizzas that are overdue.
     pub fn tick(&mut self, now: Millis) -> Vec<Output> {
         if self.is_connected && self.pulse.is_due(now) {
             if self.pulse.is_unanswered() {
@@ -173,14 +175,14 @@ impl Session {
         self.finish(now)
     }
 
-    /// When `tick` is to be called at the latest.
+    /// Returns the time by which `tick` must be called again.
     pub fn next_deadline(&self, now: Millis) -> Option<Millis> {
         let beat = self.is_connected.then(|| self.pulse.next_at());
         let watchdog = self.has_watchdog.then(|| self.tasks.next_watchdog()).flatten();
         [beat, watchdog, self.tasks.next_due(now), self.overdue.next_at()].into_iter().flatten().min()
     }
 
-    /// The whole state, as it is published.
+    /// Returns the complete state, as it is published.
     pub fn state(&self) -> State {
         let errors = self.status.errors.iter().cloned().chain(self.overdue.errors()).collect();
         State {
@@ -198,17 +200,17 @@ impl Session {
         }
     }
 
-    /// The highest epoch that it has seen.
+    /// Returns the highest epoch seen.
     pub fn fence(&self) -> Epoch {
         self.fence
     }
 
-    /// How many messages could not be read.
+    /// Returns the number of malformed messages received.
     pub fn malformed(&self) -> u64 {
         self.malformed
     }
 
-    /// For simulations of broken firmware: switches the watchdog of rule 9 off or on.
+    /// Switches the watchdog of rule 9 on or off, to simulate broken firmware.
     #[doc(hidden)]
     pub fn set_watchdog(&mut self, is_on: bool) {
         self.has_watchdog = is_on;
@@ -227,39 +229,39 @@ impl Session {
         }
     }
 
-    fn take_lease(&mut self, now: Millis, lease: &Lease) {
+    fn apply_lease(&mut self, now: Millis, lease: &Lease) {
         self.see_epoch(now, lease.epoch);
         if lease.boot != self.boot || lease.epoch < self.fence {
             return;
         }
         if let Some(sent_at) = self.pulse.answered(now, lease) {
-            let left_out = self.tasks.name(lease, sent_at);
+            let left_out = self.tasks.apply_lease(lease, sent_at);
             if left_out || !lease.open.is_empty() {
                 let (until, open) = (sent_at.saturating_add(lease.l_ms), lease.open.clone());
                 self.out.push(Output::Notice(Notice::Leased { epoch: lease.epoch, until, open }));
             }
-            let change = self.holding.lease_says(lease.held, sent_at);
+            let change = self.holding.apply_lease_hold(lease.held, sent_at);
             self.hold_changed(change);
         }
     }
 
-    fn obey_all(&mut self, now: Millis, cmd: &AllCmd) {
+    fn execute_zone_instruction(&mut self, now: Millis, cmd: &AllCmd) {
         self.see_epoch(now, cmd.epoch);
         let is_ours = cmd.zone.is_none() || cmd.zone == self.facts.zone;
         if cmd.epoch == self.fence && is_ours {
-            let change = self.holding.zone_says(cmd.op, cmd.idx, now);
+            let change = self.holding.apply_zone_instruction(cmd.op, cmd.idx, now);
             self.hold_changed(change);
         }
     }
 
-    fn hear_of_leader(&mut self, now: Millis, leader: Leader) {
+    fn apply_leader_announcement(&mut self, now: Millis, leader: Leader) {
         self.see_epoch(now, leader.epoch);
         if leader.st == LeaderState::Up && leader.epoch == self.fence && !leader.brokers.is_empty() {
             self.out.push(Output::Brokers(leader.brokers));
         }
     }
 
-    /// Rule 2 and 4: a higher epoch ends what lower ones leased, and asks for a lease at once.
+    /// Rules 2 and 4: a higher epoch invalidates all leases with a lower one, and the device immediately requests a new lease.
     fn see_epoch(&mut self, now: Millis, epoch: Epoch) {
         if epoch > self.fence {
             self.fence = epoch;
@@ -273,7 +275,7 @@ impl Session {
     fn beat(&mut self, now: Millis) {
         if self.is_connected {
             let heartbeat = self.pulse.beat(now, self.boot, self.rev, now.saturating_sub(self.up_since));
-            self.say(heartbeat);
+            self.send(heartbeat);
         }
     }
 
@@ -293,11 +295,11 @@ impl Session {
         }
     }
 
-    fn say(&mut self, message: impl Into<Message>) {
+    fn send(&mut self, message: impl Into<Message>) {
         self.out.push(Output::Publish(message.into()));
     }
 
-    /// Ends each call: time's work first, then starts, then one state if anything changed.
+    /// Called after each input: handles timeouts, starts tasks, and then publishes one state if anything has changed.
     fn finish(&mut self, now: Millis) -> Vec<Output> {
         self.expire(now);
         self.watch(now);
@@ -305,10 +307,10 @@ impl Session {
             self.is_changed = true;
             self.out.push(Output::Overdue(lane));
         }
-        self.start_what_may(now);
+        self.start_ready_tasks(now);
         if std::mem::take(&mut self.is_changed) {
             self.rev += 1;
-            self.say(self.state());
+            self.send(self.state());
         }
         std::mem::take(&mut self.out)
     }
@@ -329,7 +331,7 @@ impl Session {
         }
     }
 
-    fn start_what_may(&mut self, now: Millis) {
+    fn start_ready_tasks(&mut self, now: Millis) {
         let is_ready = self.is_automatic() && !self.holding.is_held();
         while let Some(task) = is_ready.then(|| self.tasks.start_next(now, &self.facts, &self.status)).flatten() {
             self.is_changed = true;

@@ -1,72 +1,67 @@
-//! What a session wants done, and what it tells records about.
+//! Outputs of a session: actions for the caller to carry out, and notices to log or display.
 
 use brigade_protocol::{Attempt, CommandResult, Epoch, InstructionId, Lane, Message, Millis, TaskStart};
 
-/// What the session wants done, in this order.
+/// An action that the caller must carry out. The order of the outputs matters.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
-    /// Publish this under the device's name, as its leaf asks for.
+    /// Publish this message on the device's topic, with the QoS and retain flag of its leaf.
     Publish(Message),
-    /// Start this task now: the lease that allows it ends soon.
+    /// Start this task immediately, because the lease that allows the start may end soon.
     Start(TaskStart),
     /// Stop this task safely.
     Stop(Attempt),
-    /// Pause what can be paused (true), or go on.
+    /// True: pause all work that can be paused. False: resume it.
     Hold(bool),
-    /// Oven: do `on_overdue` for this slot.
+    /// Oven: the pizza in this slot is overdue; call `Device::on_overdue`.
     Overdue(Lane),
-    /// Oven: switch off the heat of this slot; its bake is over.
+    /// Oven: switch off the heat of this slot. Its bake has ended.
     HeatOff(Lane),
-    /// Test yourself.
+    /// Run a self-test.
     Selftest,
-    /// These brokers exist, says the controller in charge.
+    /// Brokers announced by the controller in charge.
     Brokers(Vec<String>),
-    /// Nobody answers: go to the next broker after a random 0 to 1 s.
+    /// No controller is answering heartbeats: connect to the next broker after a random delay of 0 to 1 s.
     NextBroker,
-    /// For records.
+    /// A decision to log or display.
     Notice(Notice),
 }
 
-/// What a session did with an instruction.
+/// A decision by the session about an instruction or a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
-    /// An instruction came in.
+    /// An instruction was received.
     Instructed {
-        /// Which one.
         id: InstructionId,
-        /// Whose.
+        /// Epoch of the tenure in which the instruction was sent.
         epoch: Epoch,
-        /// What it wants.
+        /// Name of the operation, such as `task.start`.
         op: String,
-        /// Which attempt it is about.
+        /// Attempt that the instruction refers to, if any.
         attempt: Option<Attempt>,
     },
     /// An instruction was refused.
     Refused {
-        /// Which one.
         id: InstructionId,
-        /// Why.
+        /// Reason for the refusal.
         result: CommandResult,
-        /// Which attempt it was about.
+        /// Attempt that the instruction refers to, if any.
         attempt: Option<Attempt>,
     },
-    /// A higher epoch was seen: what lower ones allowed is void.
+    /// A message with a higher epoch arrived. Leases with lower epochs are no longer valid.
     Fenced {
-        /// The highest epoch from here on.
+        /// The new highest epoch.
         epoch: Epoch,
     },
-    /// A start lease named instructions, or left out one that waits.
+    /// A start lease arrived that lists at least one instruction, or that omits a waiting one.
     Leased {
-        /// Whose.
+        /// Epoch of the tenure in which the lease was granted.
         epoch: Epoch,
-        /// When it ends.
+        /// End of the lease.
         until: Millis,
-        /// What may start.
+        /// Instructions that the device is allowed to start.
         open: Vec<InstructionId>,
     },
-    /// A task was never allowed to start in time.
-    Expired {
-        /// Which attempt.
-        attempt: Attempt,
-    },
+    /// A task expired because no lease allowed it to start in time.
+    Expired { attempt: Attempt },
 }

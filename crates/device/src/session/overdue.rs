@@ -1,11 +1,12 @@
-//! Pizzas that lie in a slot too long (rule 9): after a bake's window, and at power-up.
+//! Detects pizzas that have been in an oven slot for too long (rule 9): their unloading window has ended, or they were already there at
+//! power-up.
 
 use std::collections::BTreeMap;
 
 use super::tasks::Ended;
 use brigade_protocol::{Action, Fault, Hold, Id, Lane, Level, Millis, TaskState};
 
-/// Slots whose pizza waits for its unloading, and slots where it came to nothing.
+/// Slots that must be unloaded by a deadline, and slots whose deadline has passed.
 #[derive(Debug, Default)]
 pub(super) struct Overdue {
     due: BTreeMap<Lane, (Millis, Option<Id>)>,
@@ -13,27 +14,27 @@ pub(super) struct Overdue {
 }
 
 impl Overdue {
-    /// An oven that boots with an occupied slot knows nothing about it: overdue at once.
+    /// After a reboot, the oven knows nothing about the pizzas in its slots, so occupied slots are overdue immediately.
     pub(super) fn at_power_up(is_oven: bool, now: Millis, holds: &[Hold]) -> Self {
         let occupied = holds.iter().filter(|_| is_oven).map(|hold| (hold.lane, (now, None)));
         Self { due: occupied.collect(), overdue: BTreeMap::new() }
     }
 
-    /// A bake is over: its window begins.
+    /// Starts the unloading window after a successful bake.
     pub(super) fn baked(&mut self, now: Millis, ended: &Ended) {
         if ended.action == Some(Action::Bake) && ended.state == TaskState::Finished {
             self.due.insert(ended.lane, (now + ended.window_ms, Some(ended.task.clone())));
         }
     }
 
-    /// What has left its slot is no longer waited for.
+    /// Forgets slots that have been emptied.
     pub(super) fn lanes_changed(&mut self, holds: &[Hold]) {
         let is_occupied = |lane: &Lane| holds.iter().any(|hold| hold.lane == *lane);
         self.due.retain(|lane, _| is_occupied(lane));
         self.overdue.retain(|lane, _| is_occupied(lane));
     }
 
-    /// Slots whose window ends now.
+    /// Returns the slots whose window has ended, and marks them as overdue.
     pub(super) fn due(&mut self, now: Millis) -> Vec<Lane> {
         let lanes: Vec<Lane> = self.due.iter().filter(|(_, (at, _))| now >= *at).map(|(lane, _)| *lane).collect();
         for lane in &lanes {
@@ -47,7 +48,7 @@ impl Overdue {
         self.due.values().map(|(at, _)| *at).min()
     }
 
-    /// OVERDUE, for each slot where it came to that.
+    /// Returns one OVERDUE error for each overdue slot.
     pub(super) fn errors(&self) -> impl Iterator<Item = Fault> {
         self.overdue.iter().map(|(lane, task)| Fault {
             code: "OVERDUE".to_owned(),

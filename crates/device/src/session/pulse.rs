@@ -4,24 +4,24 @@ use std::collections::VecDeque;
 
 use brigade_protocol::{Heartbeat, Lease, Millis};
 
-/// Heartbeats whose sending times are remembered: more than are sent within any lease.
+/// Number of heartbeats whose sending times are remembered. A device never sends more than this within one lease.
 const REMEMBERED_MAX: usize = 64;
-/// Unanswered heartbeats after which the device goes to the next broker.
+/// Number of consecutive unanswered heartbeats after which the device switches to the next broker.
 const UNANSWERED_MAX: u32 = 3;
 
-/// When heartbeats were sent, and which were answered.
+/// When heartbeats were sent, and which of them have been answered.
 #[derive(Debug)]
 pub(super) struct Pulse {
     interval_ms: Millis,
     seq: u64,
     sent: VecDeque<(u64, Millis)>,
     next_at: Millis,
-    /// Heartbeats in a row, one interval apart, that nobody answered. Extra ones count for nothing: three within a
-    /// millisecond prove no silence.
+    /// Number of consecutive regular heartbeats that have not been answered. Additional heartbeats don't count: several of them can be sent
+    /// within a millisecond, before the controller has had time to answer.
     unanswered: u32,
-    /// The latest answered heartbeat: an answer to an earlier one is out of date.
+    /// Sequence number of the latest answered heartbeat. Leases for earlier heartbeats are outdated.
     answered_seq: u64,
-    /// When the last answer came.
+    /// Time at which the last lease arrived.
     answered_at: Option<Millis>,
 }
 
@@ -43,7 +43,7 @@ impl Pulse {
         self.interval_ms = interval_ms;
     }
 
-    /// A new connection: nothing is unanswered on it yet.
+    /// Resets the count of unanswered heartbeats for a new connection.
     pub(super) fn connected(&mut self, now: Millis) {
         self.unanswered = 0;
         self.next_at = now + self.interval_ms;
@@ -61,7 +61,7 @@ impl Pulse {
         self.unanswered >= UNANSWERED_MAX
     }
 
-    /// The next heartbeat, sent now.
+    /// Returns the next heartbeat, to be sent now.
     pub(super) fn beat(&mut self, now: Millis, boot: u64, rev: u64, up_ms: Millis) -> Heartbeat {
         if self.is_due(now) {
             self.unanswered += 1;
@@ -75,7 +75,8 @@ impl Pulse {
         Heartbeat { boot, seq: self.seq, rev, up_ms }
     }
 
-    /// Takes an answer. When the heartbeat was sent that it answers, if the answer is still worth anything.
+    /// Handles a lease, which answers a heartbeat. Returns the time at which that heartbeat was sent, or None if the lease is outdated or
+    /// has already ended.
     pub(super) fn answered(&mut self, now: Millis, lease: &Lease) -> Option<Millis> {
         let (_, sent_at) = *self.sent.iter().find(|(seq, _)| *seq == lease.seq)?;
         if lease.seq < self.answered_seq {

@@ -1,41 +1,40 @@
-//! What a session knows, for displays: a person who works as a device sees it at a tablet. Nothing is decided by it.
+//! A read-only view of a session for displays, such as the tablet of a person who does a robot's work. No decision depends on this view.
 
 use super::Session;
 use brigade_protocol::{Millis, TaskStart, TaskState};
 
-/// A task that waits, runs or is paused.
+/// A task that is waiting, running or paused.
 #[derive(Clone, Debug, PartialEq)]
 pub struct OpenTask {
-    /// What was asked for.
     pub order: TaskStart,
     /// WAITING, RUNNING or PAUSED.
     pub state: TaskState,
-    /// When it expires or when its watchdog ends it, on the clock that the session is told.
+    /// Time at which the task expires or the watchdog stops it, measured by the caller's clock.
     pub ends_at: Option<Millis>,
 }
 
 impl Session {
-    /// The tasks that are not over, in the order of their acceptance.
+    /// Returns the tasks that have not ended, in the order in which they were accepted.
     pub fn open_tasks(&self) -> impl Iterator<Item = OpenTask> {
         self.tasks.open()
     }
 
-    /// True while its broker is reached.
+    /// Returns true while the device is connected to a broker.
     pub fn is_connected(&self) -> bool {
         self.is_connected
     }
 
-    /// True while somebody holds it.
+    /// Returns true while the device is on hold.
     pub fn is_held(&self) -> bool {
         self.holding.is_held()
     }
 
-    /// The interval of its heartbeats, in milliseconds.
+    /// Returns the interval between heartbeats, in milliseconds.
     pub fn heartbeat_ms(&self) -> Millis {
         self.pulse.interval_ms()
     }
 
-    /// When a controller last answered a heartbeat.
+    /// Returns the time at which a controller last answered a heartbeat.
     pub fn answered_at(&self) -> Option<Millis> {
         self.pulse.answered_at()
     }

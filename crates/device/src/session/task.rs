@@ -1,28 +1,27 @@
-//! One task of a device: what was asked, how far it is, and when which of its times runs out.
+//! One task of a device: its instruction, its progress and its deadlines.
 
 use brigade_protocol::{
     Action, After, Attempt, DeviceKind, Facts, Hold, InstructionId, Lane, Millis, TaskLine, TaskStart, TaskState,
 };
 
-/// One task.
 #[derive(Debug)]
 pub(super) struct Task {
-    /// Instructions that asked for it; a lease names it by any of them.
+    /// Instructions that requested this task. The task may start if a lease lists any of them.
     pub(super) ids: Vec<InstructionId>,
     pub(super) attempt: Attempt,
-    /// None where a cancellation came before the task.
+    /// None if the attempt was cancelled before its task arrived.
     pub(super) order: Option<TaskStart>,
     pub(super) state: TaskState,
     pub(super) pct: Option<u8>,
     pub(super) code: String,
     pub(super) detail: String,
-    /// Measured by the machine at its end.
+    /// Temperature measured at the end, in tenths of a degree Celsius.
     pub(super) temp_dc: Option<i32>,
     pub(super) accepted_at: Millis,
     pub(super) expires_at: Millis,
-    /// True once its `after` has come to pass; false while it waits for LOADED.
+    /// False while the task is waiting for its slot to be loaded.
     pub(super) is_loaded: bool,
-    /// Until when the last lease that named it lets it start.
+    /// End of the last lease, if it listed this task. The task may start until this time.
     pub(super) named_until: Option<Millis>,
     pub(super) began_at: Option<Millis>,
     pub(super) ended_at: Option<Millis>,
@@ -30,13 +29,13 @@ pub(super) struct Task {
 }
 
 impl Task {
-    /// A task that waits.
+    /// Creates a waiting task.
     pub(super) fn waiting(now: Millis, id: InstructionId, order: TaskStart, within_ms: Millis, max_ms: Millis) -> Self {
         let (expires_at, attempt) = (now.saturating_add(within_ms), order.attempt.clone());
         Self { expires_at, max_ms, order: Some(order), ..Self::named(now, id, attempt, TaskState::Waiting) }
     }
 
-    /// A task of which only the name is known.
+    /// Creates a task of which only the attempt is known.
     pub(super) fn named(now: Millis, id: InstructionId, attempt: Attempt, state: TaskState) -> Self {
         Self {
             ids: vec![id],
@@ -82,14 +81,15 @@ impl Task {
         self.began_at.filter(|_| is_watched).map(|began| began.saturating_add(self.max_ms))
     }
 
-    /// True if it waits for just this: its slot filled, with its pizza or with something unknown.
+    /// Returns true if the task is waiting for its slot to be loaded, and `hold` shows that this has happened. The pizza in the slot must
+    /// be the task's pizza, or unidentified.
     pub(super) fn waits_for_loading(&self, hold: &Hold) -> bool {
         let Some(order) = self.order.as_ref().filter(|_| self.state == TaskState::Waiting) else { return false };
         let is_its_pizza = hold.pizza.as_ref().is_none_or(|pizza| *pizza == order.pizza);
         matches!(order.after, Some(After::Event { lane, .. }) if lane == hold.lane) && is_its_pizza
     }
 
-    /// The task as `state` shows it; its times count from power-up.
+    /// Returns the task as it appears in `state`. Times are relative to power-up.
     pub(super) fn line(&self, up_since: Millis) -> TaskLine {
         let up = |at: Millis| at.saturating_sub(up_since);
         TaskLine {
@@ -108,7 +108,8 @@ impl Task {
     }
 }
 
-/// True if the lane holds what the action needs: nothing to prepare or unload, this pizza to load, bake, finish or shelve.
+/// Returns true if the lane's content suits the action. Prep and unload need an empty lane; load, bake, finish and shelve need the task's
+/// pizza.
 pub(super) fn fits(facts: &Facts, order: &TaskStart, holds: &[Hold]) -> bool {
     let held = holds.iter().find(|hold| hold.lane == order.lane);
     let is_this_pizza = held.is_some_and(|hold| hold.pizza.as_ref() == Some(&order.pizza));

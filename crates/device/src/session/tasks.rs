@@ -1,4 +1,4 @@
-//! The tasks of a device: waiting, running, over and not yet acknowledged (rules 3, 4, 6, 7, 8, 9).
+//! The tasks of a device: waiting, running, or ended but not yet acknowledged (rules 3, 4, 6, 7, 8, 9).
 
 use std::collections::BTreeMap;
 
@@ -9,14 +9,14 @@ use brigade_protocol::{
     Action, After, Attempt, Facts, Hold, Id, InstructionId, Lane, Lease, Millis, TaskLine, TaskStart, TaskState,
 };
 
-/// Finished tasks of a lane that may wait for their acknowledgement (rule 7).
+/// Maximum number of ended tasks per lane that have not been acknowledged yet (rule 7).
 pub(super) const UNACKNOWLEDGED_MAX: usize = 8;
-/// Tasks that a device remembers at most, so that `state` keeps its size.
+/// Maximum number of tasks a device remembers. This limits the size of `state`.
 pub(super) const TASKS_MAX: usize = 64;
-/// Progress is reported in steps of so many percent.
+/// Progress is reported in steps of this size, in percent.
 const PROGRESS_STEP: u8 = 10;
 
-/// What the end of a task means to others.
+/// Summary of a task that has just ended.
 #[derive(Debug)]
 pub(super) struct Ended {
     pub(super) task: Id,
@@ -26,25 +26,24 @@ pub(super) struct Ended {
     pub(super) window_ms: Millis,
 }
 
-/// What a cancellation finds.
+/// State of a task when a request to cancel it arrives.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Found {
-    /// Never heard of.
+    /// The attempt is unknown.
     Unknown,
-    /// It waited, and is cancelled now.
+    /// The task was waiting, and has been cancelled.
     Waiting,
-    /// It runs.
     Running(Option<Action>),
-    /// It is over.
+    /// The task had already ended.
     Over,
 }
 
-/// The tasks of a device, in the order of their acceptance.
+/// The tasks of a device, in the order in which they were accepted.
 #[derive(Debug)]
 pub(super) struct Tasks {
     tasks: Vec<Task>,
     is_oven: bool,
-    /// What an oven's sensor can't tell: which pizza is in the slot. Known from the bake that waited for it.
+    /// The pizza in each oven slot. The oven's sensor can't identify it, so its ID comes from the bake task.
     names: BTreeMap<Lane, Id>,
     occupied: Vec<Lane>,
 }
@@ -55,7 +54,7 @@ impl Tasks {
         Self { tasks: Vec::new(), is_oven, names: BTreeMap::new(), occupied }
     }
 
-    /// Accepts a task that the caller has judged.
+    /// Accepts a task. The caller must have checked that the task is acceptable.
     pub(super) fn accept(
         &mut self,
         now: Millis,
@@ -75,12 +74,12 @@ impl Tasks {
         self.tasks.push(Task { is_loaded, ..task });
     }
 
-    /// Remembers an attempt whose cancellation came first: it never starts.
+    /// Remembers an attempt that was cancelled before its task arrived, so that it never starts.
     pub(super) fn accept_cancelled(&mut self, now: Millis, id: InstructionId, attempt: Attempt) {
         self.tasks.push(Task::named(now, id, attempt, TaskState::Cancelled));
     }
 
-    /// True if this attempt is known; the other instruction that names it is remembered with it.
+    /// Returns true if this attempt is known. In that case, also records that this instruction requested it.
     pub(super) fn is_known(&mut self, id: InstructionId, attempt: &Attempt) -> bool {
         let Some(task) = self.tasks.iter_mut().find(|task| task.attempt == *attempt) else { return false };
         if !task.ids.contains(&id) && task.ids.len() < UNACKNOWLEDGED_MAX {
@@ -89,12 +88,12 @@ impl Tasks {
         true
     }
 
-    /// True if one of its tasks was asked for by this instruction.
+    /// Returns true if this instruction requested one of the tasks.
     pub(super) fn knows(&self, id: InstructionId) -> bool {
         self.tasks.iter().any(|task| task.ids.contains(&id))
     }
 
-    /// Cancels what waits, and tells what else there is.
+    /// Cancels the task if it is waiting. Returns the state in which it was found.
     pub(super) fn cancel(&mut self, attempt: &Attempt) -> Found {
         let Some(task) = self.tasks.iter_mut().find(|task| task.attempt == *attempt) else { return Found::Unknown };
         match task.state {
@@ -107,28 +106,28 @@ impl Tasks {
         }
     }
 
-    /// Forgets a task that is over. The instructions that asked for it, or None if there is no such task.
+    /// Forgets an ended task. Returns the instructions that requested it, or None if there is no such task.
     pub(super) fn acknowledge(&mut self, attempt: &Attempt) -> Option<Vec<InstructionId>> {
         let at = self.tasks.iter().position(|task| task.attempt == *attempt && task.state.is_over())?;
         Some(self.tasks.remove(at).ids)
     }
 
-    /// True while a task waits, runs or is paused.
+    /// Returns true while a task is waiting, running or paused.
     pub(super) fn is_active(&self) -> bool {
         self.tasks.iter().any(|task| !task.state.is_over())
     }
 
-    /// True while a task runs.
+    /// Returns true while a task is running.
     pub(super) fn is_moving(&self) -> bool {
         self.tasks.iter().any(|task| task.state == TaskState::Running)
     }
 
-    /// True if this lane has a task that waits, runs or is paused.
+    /// Returns true if this lane has a task that is waiting, running or paused.
     pub(super) fn is_busy(&self, lane: Lane) -> bool {
         self.tasks.iter().any(|task| task.lane() == Some(lane) && !task.state.is_over())
     }
 
-    /// True if the lane, or the device, remembers as much as it may (rule 7).
+    /// Returns true if the lane or the device has reached its maximum number of tasks (rule 7).
     pub(super) fn is_full(&self, lane: Lane) -> bool {
         let of_lane = |is_over: bool| {
             self.tasks.iter().filter(|task| task.lane() == Some(lane) && task.state.is_over() == is_over).count()
@@ -136,13 +135,14 @@ impl Tasks {
         of_lane(true) >= UNACKNOWLEDGED_MAX || of_lane(false) >= UNACKNOWLEDGED_MAX || self.is_full_device()
     }
 
-    /// True if the device remembers as many tasks as it may.
+    /// Returns true if the device has reached its maximum number of tasks.
     pub(super) fn is_full_device(&self) -> bool {
         self.tasks.len() >= TASKS_MAX
     }
 
-    /// A lease came: it says which waiting tasks may start, and until when. One that it leaves out may not any more; true if there is one.
-    pub(super) fn name(&mut self, lease: &Lease, sent_at: Millis) -> bool {
+    /// Applies a lease. The waiting tasks that it lists may start until it ends; all other tasks may not start. Returns true if the lease
+    /// omits a waiting task.
+    pub(super) fn apply_lease(&mut self, lease: &Lease, sent_at: Millis) -> bool {
         let mut left_out = false;
         for task in self.tasks.iter_mut().filter(|task| task.state == TaskState::Waiting) {
             let is_named = task.ids.iter().any(|id| lease.open.contains(id));
@@ -152,7 +152,7 @@ impl Tasks {
         left_out
     }
 
-    /// A higher epoch was seen: what lower ones allowed is void.
+    /// Invalidates all leases, because a higher epoch has been seen.
     pub(super) fn forget_leases(&mut self) {
         for task in &mut self.tasks {
             task.named_until = None;
@@ -174,7 +174,7 @@ impl Tasks {
 
     fn may_start(&self, task: &Task, now: Millis, facts: &Facts, holds: &[Hold]) -> bool {
         let Some(order) = task.order.as_ref().filter(|_| task.state == TaskState::Waiting) else { return false };
-        // Rule 8: only what was accepted with `after` outlives its lease, and only by orphan_ms.
+        // Rule 8: tasks accepted with `after` may still start during the `orphan_ms` after their lease has ended. Other tasks may not.
         let grace_ms = if order.after.is_some() { facts.orphan_ms } else { 0 };
         let is_named = task.named_until.is_some_and(|until| now < until.saturating_add(grace_ms));
         let lane_moves = |other: &Task| {
@@ -184,7 +184,7 @@ impl Tasks {
         is_named && task.is_due(now) && !self.tasks.iter().any(lane_moves) && fits(facts, order, holds)
     }
 
-    /// Tasks that were not allowed to start in time.
+    /// Marks tasks that have not started in time as expired, and returns them.
     pub(super) fn expire(&mut self, now: Millis) -> Vec<Attempt> {
         let is_late = |task: &&mut Task| task.state == TaskState::Waiting && now >= task.expires_at;
         let expire = |task: &mut Task| {
@@ -194,7 +194,7 @@ impl Tasks {
         self.tasks.iter_mut().filter(is_late).map(expire).collect()
     }
 
-    /// Ends tasks that have run longer than they may (rule 9). Bakes are exempt.
+    /// Marks tasks that have run longer than allowed as failed, and returns them (rule 9). Bakes are exempt.
     pub(super) fn watch(&mut self, now: Millis) -> Vec<Attempt> {
         let is_late = |task: &&mut Task| task.watchdog_at().is_some_and(|at| now >= at);
         let fail = |task: &mut Task| {
@@ -211,15 +211,15 @@ impl Tasks {
         self.tasks.iter().filter_map(Task::watchdog_at).min()
     }
 
-    /// When a waiting task next expires or falls due.
+    /// Returns the time at which the next waiting task expires or becomes due.
     pub(super) fn next_due(&self, now: Millis) -> Option<Millis> {
         let waiting = self.tasks.iter().filter(|task| task.state == TaskState::Waiting);
-        // A task that is due and may not start yet waits for a message or for its lane, not for time.
+        // A task that is already due is not waiting for a certain time, but for a message or for its lane.
         let due_at = |task: &Task| task.delayed_until().filter(|at| *at > now);
         waiting.flat_map(|task| [Some(task.expires_at), due_at(task)]).flatten().min()
     }
 
-    /// True if the progress is worth a report.
+    /// Records progress. Returns true if it has reached the next step and must be published.
     pub(super) fn progress(&mut self, attempt: &Attempt, pct: u8) -> bool {
         let running = self.tasks.iter_mut().find(|task| task.attempt == *attempt && !task.state.is_over());
         let Some(task) = running else { return false };
@@ -231,7 +231,7 @@ impl Tasks {
         is_further
     }
 
-    /// A task ended. None if it was over before: a task only moves forward (rule 6).
+    /// Ends a task. Returns None if the task had already ended, because tasks never return to an earlier state (rule 6).
     pub(super) fn end(&mut self, now: Millis, attempt: &Attempt, end: End) -> Option<Ended> {
         let is_running = |task: &&mut Task| matches!(task.state, TaskState::Running | TaskState::Paused);
         let task = self.tasks.iter_mut().filter(is_running).find(|task| task.attempt == *attempt)?;
@@ -249,7 +249,7 @@ impl Tasks {
         Some(Ended { task: task.attempt.id.clone(), action, lane, state: task.state, window_ms })
     }
 
-    /// Pauses what runs, or lets it go on. Bakes go on: heat is never paused.
+    /// Pauses or resumes running tasks. Bakes are never paused.
     pub(super) fn pause(&mut self, is_held: bool) {
         for task in self.tasks.iter_mut().filter(|task| task.action() != Some(Action::Bake)) {
             match (task.state, is_held) {
@@ -260,7 +260,8 @@ impl Tasks {
         }
     }
 
-    /// Lanes were filled or emptied: LOADED comes to pass, and names go with what they named.
+    /// Handles lanes that have been filled or emptied: a waiting bake is ready to start once its slot is loaded, and the pizzas of emptied
+    /// lanes are forgotten.
     pub(super) fn lanes_changed(&mut self, holds: &[Hold]) {
         for hold in holds.iter().filter(|hold| !self.occupied.contains(&hold.lane)) {
             for task in self.tasks.iter_mut().filter(|task| task.waits_for_loading(hold)) {
@@ -272,13 +273,13 @@ impl Tasks {
         self.names.retain(|lane, _| self.occupied.contains(lane));
     }
 
-    /// What the lanes hold, with the names that an oven's sensor does not know.
+    /// Returns the content of each lane, with the IDs of pizzas that an oven's sensor can't identify.
     pub(super) fn named(&self, holds: &[Hold]) -> Vec<Hold> {
         let name = |hold: &Hold| hold.pizza.clone().or_else(|| self.names.get(&hold.lane).cloned());
         holds.iter().map(|hold| Hold { lane: hold.lane, pizza: name(hold) }).collect()
     }
 
-    /// The tasks that are not over, for displays.
+    /// Returns the tasks that have not ended, for displays.
     pub(super) fn open(&self) -> impl Iterator<Item = OpenTask> {
         let open = |task: &Task| {
             let ends_at = if task.state == TaskState::Waiting { Some(task.expires_at) } else { task.watchdog_at() };
@@ -288,17 +289,17 @@ impl Tasks {
         self.tasks.iter().filter_map(open)
     }
 
-    /// The tasks as `state` shows them.
+    /// Returns the tasks as they appear in `state`.
     pub(super) fn lines(&self, up_since: Millis) -> Vec<TaskLine> {
         self.tasks.iter().map(|task| task.line(up_since)).collect()
     }
 
-    /// True if a task of this attempt waits, runs or is paused.
+    /// Returns true if this attempt is known and has not ended yet.
     pub(super) fn is_open(&self, attempt: &Attempt) -> bool {
         self.tasks.iter().any(|task| task.attempt == *attempt && !task.state.is_over())
     }
 
-    /// The heat of a slot goes off: a bake that waits or runs there is over.
+    /// Cancels waiting and running bakes in a slot whose heat is being switched off.
     pub(super) fn end_bakes(&mut self, now: Millis, lane: Lane) {
         let bakes = |task: &&mut Task| task.action() == Some(Action::Bake) && task.lane() == Some(lane);
         for task in self.tasks.iter_mut().filter(bakes).filter(|task| !task.state.is_over()) {

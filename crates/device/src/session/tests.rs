@@ -1,4 +1,4 @@
-//! The rules of the device protocol, one sentence each, against a session without machine, clock or broker.
+//! Tests each rule of the device protocol, using a session without a device, a clock or a broker.
 
 use proptest::prelude::*;
 
@@ -11,7 +11,7 @@ use brigade_protocol::{
 
 const BOOT: u64 = 7;
 
-/// A session with a controller that does as it is told.
+/// A session, and a controller that sends it messages.
 struct Bench {
     session: Session,
     now: Millis,
@@ -111,7 +111,7 @@ impl Bench {
         self.cmd(Op::TaskStart(task))
     }
 
-    /// Answers the latest heartbeat.
+    /// Sends a lease for the latest heartbeat.
     fn lease(&mut self, open: &[InstructionId]) {
         self.lease_for(self.last_beat, open, false);
     }
@@ -121,7 +121,7 @@ impl Bench {
         self.hear(Lease { boot: BOOT, seq, epoch, l_ms: 3_000, held, open });
     }
 
-    /// Lets time pass in steps of 10 ms.
+    /// Advances time in steps of 10 ms.
     fn pass(&mut self, ms: Millis) {
         for _ in 0..ms / 10 {
             self.now += 10;
@@ -133,7 +133,7 @@ impl Bench {
     fn end(&mut self, name: &str, end: End) {
         let attempt = Attempt { id: id(name), att: 1 };
         let status = self.status.clone();
-        let out = self.session.observe(self.now, status, vec![Happening::Ended { attempt, end }]);
+        let out = self.session.observe(self.now, status, vec![DeviceEvent::Ended { attempt, end }]);
         self.take(out);
     }
 
@@ -163,7 +163,7 @@ impl Bench {
         self.session.state().cmds.iter().find(|cmd| cmd.id == of).map(|cmd| cmd.res)
     }
 
-    /// A robot whose task `name` runs.
+    /// Creates a device whose only task is running.
     fn running(kind: DeviceKind, task: TaskStart) -> Self {
         let mut bench = Self::new(kind);
         let id = bench.start(task);
@@ -179,7 +179,7 @@ use DeviceKind::{AfterOven, BeforeOven, Camera, Oven};
 // Rule 1
 
 #[test]
-fn a_connected_device_says_who_it_is_and_asks_for_a_lease() {
+fn device_publishes_conn_facts_heartbeat_and_state_after_connecting() {
     let mut session = Session::new(0, BOOT, facts_of(BeforeOven, vec![0], 100, 1_000), Status::default());
     let will = session.next_will();
     let leaves: Vec<Leaf> = session
@@ -191,11 +191,11 @@ fn a_connected_device_says_who_it_is_and_asks_for_a_lease() {
         })
         .collect();
     assert_eq!(leaves, [Leaf::Conn, Leaf::Facts, Leaf::Hb, Leaf::State]);
-    assert_eq!((will.n, session.goodbye().n, session.next_will().n), (1, 1, 2));
+    assert_eq!((will.n, session.goodbye_message().n, session.next_will().n), (1, 1, 2));
 }
 
 #[test]
-fn what_a_broker_kept_starts_nothing() {
+fn retained_instruction_is_ignored() {
     let mut bench = Bench::new(BeforeOven);
     let task = Op::TaskStart(task("t", Action::Prep));
     let cmd = Cmd { id: InstructionId { index: 5, n: 0 }, boot: BOOT, epoch: bench.epoch, idx: 5, ttl_ms: 1, op: task };
@@ -206,7 +206,7 @@ fn what_a_broker_kept_starts_nothing() {
 // Rule 2
 
 #[test]
-fn another_boot_and_a_lower_epoch_are_refused_and_may_come_again_rightly() {
+fn instruction_refused_as_stale_can_be_sent_again() {
     let mut bench = Bench::new(BeforeOven);
     let op = || Op::TaskStart(task("t", Action::Prep));
     let id = InstructionId { index: 5, n: 0 };
@@ -221,7 +221,7 @@ fn another_boot_and_a_lower_epoch_are_refused_and_may_come_again_rightly() {
 }
 
 #[test]
-fn the_highest_epoch_of_any_message_is_remembered() {
+fn fence_is_highest_epoch_received_in_any_message() {
     let mut bench = Bench::new(BeforeOven);
     let leader = |epoch, st| Leader { epoch: Epoch(epoch), node: 1, st, brokers: vec![] };
     bench.hear(leader(200, LeaderState::Up));
@@ -234,7 +234,7 @@ fn the_highest_epoch_of_any_message_is_remembered() {
 }
 
 #[test]
-fn a_repeated_instruction_does_nothing_and_shows_the_state_again() {
+fn device_only_publishes_its_state_again_after_repeated_instruction() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
     let (rev, states) = (bench.session.state().rev, bench.states);
     bench.next -= 1;
@@ -243,7 +243,7 @@ fn a_repeated_instruction_does_nothing_and_shows_the_state_again() {
 }
 
 #[test]
-fn one_rev_has_one_content_although_a_higher_epoch_comes_with_a_question() {
+fn device_publishes_one_new_state_after_request_with_higher_epoch() {
     let mut bench = Bench::new(BeforeOven);
     for op in [Op::StateGet, Op::FactsGet] {
         bench.epoch = Epoch(bench.epoch.0 + 1);
@@ -251,7 +251,7 @@ fn one_rev_has_one_content_although_a_higher_epoch_comes_with_a_question() {
         let cmd = Cmd { id, boot: BOOT, epoch: bench.epoch, idx: 7, ttl_ms: 1, op };
         let out = bench.session.receive(bench.now, cmd.into());
         let revs: Vec<u64> = out.iter().filter_map(state_in).map(|state| state.rev).collect();
-        assert_eq!(revs, [rev + 1], "the state that shows the higher epoch is another one");
+        assert_eq!(revs, [rev + 1], "the higher epoch must be published in a new state");
     }
 }
 
@@ -263,7 +263,7 @@ fn state_in(output: &Output) -> Option<&State> {
 }
 
 #[test]
-fn the_cancel_of_an_unknown_attempt_keeps_it_from_ever_starting() {
+fn attempt_cancelled_before_it_arrives_never_starts() {
     let mut bench = Bench::new(BeforeOven);
     bench.cmd(Op::TaskCancel(Attempt { id: id("t"), att: 1 }));
     assert_eq!(bench.task_state("t"), Some(TaskState::Cancelled));
@@ -273,7 +273,7 @@ fn the_cancel_of_an_unknown_attempt_keeps_it_from_ever_starting() {
 }
 
 #[test]
-fn hold_and_resume_obey_only_a_later_decision() {
+fn outdated_hold_or_resume_is_ignored() {
     let mut bench = Bench::new(BeforeOven);
     let say = |bench: &mut Bench, n, idx, op| {
         let id = InstructionId { index: 90, n };
@@ -291,7 +291,7 @@ fn hold_and_resume_obey_only_a_later_decision() {
 // Rule 3
 
 #[test]
-fn an_attempt_is_executed_once_whatever_asks_for_it_again() {
+fn attempt_runs_only_once() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
     bench.finish("t");
     bench.cmd(Op::Ack(Attempt { id: id("t"), att: 1 }));
@@ -309,12 +309,12 @@ fn an_attempt_is_executed_once_whatever_asks_for_it_again() {
 // Rule 4
 
 #[test]
-fn a_task_starts_only_when_a_lease_names_it() {
+fn task_starts_only_if_lease_lists_it() {
     let mut bench = Bench::new(BeforeOven);
     bench.lease(&[]);
     let before = bench.last_beat;
     let id = bench.start(task("t", Action::Prep));
-    assert_eq!(bench.last_beat, before + 1, "a task.start asks for a lease at once");
+    assert_eq!(bench.last_beat, before + 1, "task.start requests a lease immediately");
     bench.lease(&[]);
     assert_eq!(bench.task_state("t"), Some(TaskState::Waiting));
     bench.lease(&[id]);
@@ -322,17 +322,17 @@ fn a_task_starts_only_when_a_lease_names_it() {
 }
 
 #[test]
-fn a_lease_counts_from_when_its_heartbeat_was_sent() {
+fn lease_duration_is_measured_from_when_heartbeat_was_sent() {
     let mut bench = Bench::new(BeforeOven);
     let id = bench.start(task("t", Action::Prep));
     let asked = bench.last_beat;
     bench.pass(3_000);
     bench.lease_for(asked, &[id], false);
-    assert!(bench.started.is_empty(), "3,000 ms after the heartbeat was sent, its lease is over");
+    assert!(bench.started.is_empty(), "the lease ends 3,000 ms after the heartbeat was sent");
 }
 
 #[test]
-fn a_lease_of_a_lower_epoch_another_boot_or_an_unknown_heartbeat_is_nothing() {
+fn lease_with_wrong_epoch_boot_or_heartbeat_is_ignored() {
     let mut bench = Bench::new(BeforeOven);
     let id = bench.start(task("t", Action::Prep));
     let seq = bench.last_beat;
@@ -346,7 +346,7 @@ fn a_lease_of_a_lower_epoch_another_boot_or_an_unknown_heartbeat_is_nothing() {
 }
 
 #[test]
-fn a_higher_epoch_voids_the_lease_and_asks_for_another_at_once() {
+fn device_discards_lease_and_requests_new_one_after_higher_epoch() {
     let mut bench = Bench::new(AfterOven);
     let mut later = task("t", Action::Unload);
     later.after = Some(After::Delay { ms: 500 });
@@ -356,14 +356,14 @@ fn a_higher_epoch_voids_the_lease_and_asks_for_another_at_once() {
     bench.hear(Leader { epoch: Epoch(101), node: 2, st: LeaderState::Up, brokers: vec![] });
     assert_eq!(bench.last_beat, beat + 1);
     bench.pass(1_000);
-    assert!(bench.started.is_empty(), "what the former controller named does not start under the next");
+    assert!(bench.started.is_empty(), "a lease from the previous controller is no longer valid");
     bench.epoch = Epoch(101);
     bench.lease(&[id]);
-    assert_eq!(bench.started.len(), 1, "the next controller names the same instruction");
+    assert_eq!(bench.started.len(), 1, "the next controller's lease lists the same instruction");
 }
 
 #[test]
-fn a_task_that_is_not_named_in_time_expires() {
+fn task_expires_if_no_lease_lists_it_in_time() {
     let mut bench = Bench::new(BeforeOven);
     let id = bench.start(task("t", Action::Prep));
     bench.pass(5_000);
@@ -373,7 +373,7 @@ fn a_task_that_is_not_named_in_time_expires() {
 }
 
 #[test]
-fn an_instruction_that_waited_past_its_lease_never_starts() {
+fn delayed_task_omitted_from_next_lease_never_starts() {
     let mut bench = Bench::new(AfterOven);
     let mut later = task("t", Action::Unload);
     later.after = Some(After::Delay { ms: 2_000 });
@@ -382,13 +382,13 @@ fn an_instruction_that_waited_past_its_lease_never_starts() {
     bench.pass(1_000);
     bench.lease(&[]);
     bench.pass(3_000);
-    assert!(bench.started.is_empty(), "the controller took its word back before it fell due");
+    assert!(bench.started.is_empty(), "the controller withdrew its permission before the task was due");
 }
 
 // Rule 5
 
 #[test]
-fn what_a_device_refuses_and_why() {
+fn refused_task_is_reported_with_reason() {
     let refused = |kind, change: &dyn Fn(&mut Bench, &mut TaskStart)| {
         let act = if kind == Oven { Action::Bake } else { Action::Prep };
         let (mut bench, mut task) = (Bench::new(kind), task("t", act));
@@ -402,7 +402,11 @@ fn what_a_device_refuses_and_why() {
     assert_eq!(refused(BeforeOven, &|_, t| t.lane = 7), Some(Res::RejectedInvalid));
     assert_eq!(refused(BeforeOven, &|_, t| t.after = Some(After::loaded(0))), Some(Res::RejectedInvalid));
     assert_eq!(refused(Oven, &|_, t| t.params.window_ms = None), Some(Res::RejectedInvalid));
-    assert_eq!(refused(Oven, &|_, _| ()), Some(Res::RejectedInvalid), "nothing to bake, and nothing to wait for");
+    assert_eq!(
+        refused(Oven, &|_, _| ()),
+        Some(Res::RejectedInvalid),
+        "the slot is empty, and the task does not wait for it to be loaded"
+    );
     assert_eq!(refused(BeforeOven, &|b, _| b.hold_pizza(None)), Some(Res::RejectedOccupied));
     let occupied = |b: &mut Bench, t: &mut TaskStart| {
         b.hold_pizza(None);
@@ -424,7 +428,7 @@ fn what_a_device_refuses_and_why() {
 }
 
 #[test]
-fn an_unknown_op_is_refused_and_a_malformed_one_too() {
+fn unknown_and_malformed_operations_are_refused() {
     let mut bench = Bench::new(BeforeOven);
     let unknown = bench.cmd(Op::Unknown("dance".to_owned()));
     assert_eq!(bench.result(unknown), Some(Res::RejectedUnsupported));
@@ -435,7 +439,7 @@ fn an_unknown_op_is_refused_and_a_malformed_one_too() {
 }
 
 #[test]
-fn settings_and_self_tests_wait_for_the_tasks() {
+fn configuration_and_selftest_are_refused_while_task_is_active() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
     let setting = Setting { hb_ms: Some(200), orphan_ms: None };
     let (config, test) = (bench.cmd(Op::ConfigSet(setting.clone())), bench.cmd(Op::Selftest));
@@ -450,7 +454,7 @@ fn settings_and_self_tests_wait_for_the_tasks() {
 // Rule 6
 
 #[test]
-fn a_task_only_moves_forward() {
+fn finished_task_never_changes_state() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
     bench.finish("t");
     bench.end("t", End::Failed { code: "LATE".to_owned(), detail: String::new() });
@@ -458,7 +462,7 @@ fn a_task_only_moves_forward() {
 }
 
 #[test]
-fn what_is_held_pauses_and_goes_on_and_a_bake_does_not_pause() {
+fn hold_pauses_tasks_but_not_bakes() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
     bench.cmd(Op::Hold);
     assert_eq!(bench.task_state("t"), Some(TaskState::Paused));
@@ -476,14 +480,14 @@ fn what_is_held_pauses_and_goes_on_and_a_bake_does_not_pause() {
 }
 
 #[test]
-fn the_lease_ends_a_hold_of_the_zone_whose_resume_was_lost() {
+fn zone_hold_ends_with_next_lease_if_resume_is_lost() {
     let mut bench = Bench::new(BeforeOven);
     bench.pass(1_000);
     let before = bench.last_beat;
     let (id, epoch) = (InstructionId { index: 1, n: 0 }, bench.epoch);
     bench.hear(AllCmd { id, epoch, idx: 50, op: ZoneOp::Hold, zone: None });
     bench.lease_for(before, &[], false);
-    assert_eq!(bench.session.state().cond, Condition::Held, "an answer to an earlier heartbeat says nothing about it");
+    assert_eq!(bench.session.state().cond, Condition::Held, "the lease answers a heartbeat from before the hold");
     bench.pass(1_000);
     bench.lease(&[]);
     assert_eq!(bench.session.state().cond, Condition::Idle);
@@ -492,7 +496,7 @@ fn the_lease_ends_a_hold_of_the_zone_whose_resume_was_lost() {
 }
 
 #[test]
-fn a_hold_of_another_zone_is_not_ours() {
+fn hold_for_another_zone_is_ignored() {
     let mut bench = Bench::new(BeforeOven);
     let (id_, epoch) = (InstructionId { index: 1, n: 0 }, bench.epoch);
     bench.hear(AllCmd { id: id_, epoch, idx: 50, op: ZoneOp::Hold, zone: Some(id("elsewhere")) });
@@ -502,7 +506,7 @@ fn a_hold_of_another_zone_is_not_ours() {
 // Rule 7
 
 #[test]
-fn eight_unacknowledged_tasks_of_a_lane_are_enough() {
+fn ninth_task_is_refused_if_lane_has_eight_unacknowledged_tasks() {
     let mut bench = Bench::new(Camera);
     let name = |n: usize| format!("t{n}");
     for n in 0..8 {
@@ -518,7 +522,7 @@ fn eight_unacknowledged_tasks_of_a_lane_are_enough() {
 }
 
 #[test]
-fn a_running_task_is_not_forgotten_by_an_acknowledgement() {
+fn acknowledgement_of_running_task_is_refused() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
     let early = bench.cmd(Op::Ack(Attempt { id: id("t"), att: 1 }));
     assert_eq!((bench.result(early), bench.task_state("t")), (Some(Res::RejectedBusy), Some(TaskState::Running)));
@@ -527,7 +531,7 @@ fn a_running_task_is_not_forgotten_by_an_acknowledgement() {
 // Rule 8
 
 #[test]
-fn what_was_released_with_after_outlives_its_lease_by_orphan_ms_and_no_more() {
+fn delayed_task_starts_at_most_orphan_ms_after_end_of_lease() {
     for (delay_ms, starts) in [(12_990, true), (13_010, false)] {
         let mut bench = Bench::new(AfterOven);
         let mut later = task("t", Action::Unload);
@@ -537,12 +541,16 @@ fn what_was_released_with_after_outlives_its_lease_by_orphan_ms_and_no_more() {
         bench.lease(&[id]);
         bench.session.disconnected();
         bench.pass(20_000);
-        assert_eq!(bench.started.len() == 1, starts, "after {delay_ms} ms: 3,000 of lease and 10,000 of grace");
+        assert_eq!(
+            bench.started.len() == 1,
+            starts,
+            "after {delay_ms} ms: the lease lasts 3,000 ms, and `orphan_ms` is 10,000 ms"
+        );
     }
 }
 
 #[test]
-fn a_lease_that_came_late_gives_no_more_time_than_one_that_came_at_once() {
+fn late_lease_does_not_extend_deadline_for_starting() {
     for (delay_ms, starts) in [(12_990, true), (13_010, false)] {
         let mut bench = Bench::new(AfterOven);
         let mut later = task("t", Action::Unload);
@@ -559,17 +567,21 @@ fn a_lease_that_came_late_gives_no_more_time_than_one_that_came_at_once() {
 }
 
 #[test]
-fn what_was_not_released_with_after_does_not_outlive_its_lease() {
-    let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
-    bench.cmd(Op::Hold);
-    bench.finish("t");
-    bench.session.disconnected();
-    bench.pass(10_000);
-    assert_eq!(bench.started.len(), 1);
+fn task_without_start_condition_never_starts_after_end_of_lease() {
+    for (silence_ms, starts) in [(2_990, true), (3_010, false)] {
+        let mut bench = Bench::new(BeforeOven);
+        let id = bench.start(task("t", Action::Prep));
+        bench.cmd(Op::Hold);
+        bench.lease(&[id]);
+        bench.pass(silence_ms);
+        assert!(bench.started.is_empty(), "a device on hold must not start tasks");
+        bench.cmd(Op::Resume);
+        assert_eq!(bench.started.len() == 1, starts, "resumed after {silence_ms} ms; the lease lasts 3,000 ms");
+    }
 }
 
 #[test]
-fn three_unanswered_heartbeats_lead_to_the_next_broker() {
+fn device_switches_broker_after_three_unanswered_heartbeats() {
     let mut bench = Bench::new(BeforeOven);
     bench.pass(3_500);
     assert_eq!(bench.next_brokers, 0);
@@ -584,7 +596,7 @@ fn three_unanswered_heartbeats_lead_to_the_next_broker() {
 }
 
 #[test]
-fn heartbeats_sent_at_once_do_not_count_as_silence() {
+fn additional_heartbeats_do_not_count_as_unanswered() {
     let mut bench = Bench::new(Camera);
     for n in 0..6 {
         bench.start(task(&format!("t{n}"), Action::Inspect));
@@ -596,7 +608,7 @@ fn heartbeats_sent_at_once_do_not_count_as_silence() {
 // Rule 9
 
 #[test]
-fn the_watchdog_ends_a_task_and_a_bake_is_exempt() {
+fn watchdog_ends_tasks_but_not_bakes() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
     bench.pass(1_000);
     let state = bench.session.state();
@@ -608,21 +620,21 @@ fn the_watchdog_ends_a_task_and_a_bake_is_exempt() {
     assert_eq!(oven.task_state("b"), Some(TaskState::Running));
 }
 
-/// An oven that bakes `b`.
+/// Creates an oven in which the bake `b` is running.
 fn baking() -> Bench {
     let mut oven = Bench::new(Oven);
     let mut bake = task("b", Action::Bake);
     bake.after = Some(After::loaded(0));
     let bake = oven.start(bake);
     oven.lease(&[bake]);
-    assert!(oven.started.is_empty(), "it waits for its slot to be loaded");
+    assert!(oven.started.is_empty(), "the bake must wait until its slot is loaded");
     oven.hold_pizza(None);
     assert_eq!(oven.started, ["b"]);
     oven
 }
 
 #[test]
-fn a_loaded_oven_bakes_without_anybody_to_ask_and_knows_the_pizza_by_its_task() {
+fn disconnected_oven_starts_bake_when_it_is_loaded() {
     let mut oven = Bench::new(Oven);
     let mut bake = task("b", Action::Bake);
     bake.after = Some(After::loaded(0));
@@ -637,7 +649,7 @@ fn a_loaded_oven_bakes_without_anybody_to_ask_and_knows_the_pizza_by_its_task() 
 }
 
 #[test]
-fn a_pizza_that_is_not_taken_out_in_its_window_is_overdue() {
+fn pizza_not_unloaded_within_window_is_overdue() {
     let mut oven = baking();
     oven.finish("b");
     oven.pass(40);
@@ -650,7 +662,7 @@ fn a_pizza_that_is_not_taken_out_in_its_window_is_overdue() {
 }
 
 #[test]
-fn a_pizza_that_is_taken_out_in_time_is_not_overdue() {
+fn pizza_unloaded_in_time_is_not_overdue() {
     let mut oven = baking();
     oven.finish("b");
     oven.set_holds(vec![]);
@@ -659,7 +671,7 @@ fn a_pizza_that_is_taken_out_in_time_is_not_overdue() {
 }
 
 #[test]
-fn an_oven_that_boots_with_an_occupied_slot_is_overdue_at_once() {
+fn slot_occupied_at_power_up_is_overdue_immediately() {
     let oven = Bench::holding(Oven, vec![Hold { lane: 0, pizza: None }]);
     assert_eq!(oven.overdue, [0]);
     assert_eq!(oven.session.state().holds, [Hold { lane: 0, pizza: None }]);
@@ -670,7 +682,7 @@ fn an_oven_that_boots_with_an_occupied_slot_is_overdue_at_once() {
 // Rule 10
 
 #[test]
-fn a_cancellation_obeys_the_class_of_its_action() {
+fn effect_of_cancellation_depends_on_cancel_class_of_action() {
     let attempt = Attempt { id: id("t"), att: 1 };
     let mut prep = Bench::running(BeforeOven, task("t", Action::Prep));
     prep.cmd(Op::TaskCancel(attempt.clone()));
@@ -691,7 +703,7 @@ fn a_cancellation_obeys_the_class_of_its_action() {
 // Rule 11
 
 #[test]
-fn an_emergency_stop_is_reported_and_nothing_starts_under_it() {
+fn emergency_stop_is_reported_and_no_tasks_start_during_it() {
     let mut bench = Bench::new(BeforeOven);
     let id = bench.start(task("t", Action::Prep));
     bench.status.estop = true;
@@ -701,18 +713,18 @@ fn an_emergency_stop_is_reported_and_nothing_starts_under_it() {
     assert!(bench.session.state().estop);
 }
 
-/// What a hostile or broken controller may say.
+/// Parameters for one random message, as a hostile or broken controller could send it.
 fn anything() -> impl Strategy<Value = (u8, u64, u64, u8, u64)> {
     (0..9u8, 0..4u64, 98..103u64, 0..4u8, 0..2_000u64)
 }
 
 proptest! {
-    /// Invariant 5, and rule 3, whatever comes in whatever order.
+    /// Invariant 5 and rule 3 hold for any sequence of messages.
     #[test]
-    fn nothing_starts_twice_nor_without_a_lease_of_the_highest_epoch(words in proptest::collection::vec(anything(), 0..80)) {
+    fn task_starts_at_most_once_and_only_during_valid_lease(words in proptest::collection::vec(anything(), 0..80)) {
         let mut bench = Bench::new(Camera);
         let mut starts = std::collections::BTreeSet::new();
-        // What a lease of the present epoch named last, and until when.
+        // The heartbeat answered by the last lease in the current epoch, and the time at which that lease ends.
         let (mut named, mut beats): (Option<(u64, Millis)>, Vec<Millis>) = (None, vec![0; 400]);
         for (word, n, epoch, att, ms) in words {
             let fence = bench.session.fence();
@@ -734,7 +746,7 @@ proptest! {
                     bench.now += ms;
                     let running: Vec<_> = bench.session.state().tasks.into_iter().filter(|line| line.st == TaskState::Running).collect();
                     for line in running {
-                        let end = Happening::Ended { attempt: line.attempt, end: End::Finished { code: String::new(), temp_dc: None } };
+                        let end = DeviceEvent::Ended { attempt: line.attempt, end: End::Finished { code: String::new(), temp_dc: None } };
                         let out = bench.session.observe(bench.now, Status::default(), vec![end]);
                         bench.take(out);
                     }
@@ -750,7 +762,7 @@ proptest! {
                     Output::Publish(Message::Heartbeat(beat)) => beats[usize::try_from(beat.seq).unwrap()] = bench.now,
                     Output::Start(task) => {
                         prop_assert!(starts.insert(task.attempt.clone()), "{:?} started twice", task.attempt);
-                        prop_assert!(named.is_some_and(|(_, until)| bench.now < until), "{:?} without a lease", task.attempt);
+                        prop_assert!(named.is_some_and(|(_, until)| bench.now < until), "{:?} started without a lease", task.attempt);
                     }
                     _ => {}
                 }

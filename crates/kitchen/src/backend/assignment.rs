@@ -1,81 +1,82 @@
-//! What the main backend says to the kitchen, and what the kitchen remembers of it.
+//! Messages from the main backend, and its state as known to the kitchen.
 
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{Millis, OrderId, RecipeId};
 
-/// An order's standing between this kitchen and the backend.
+/// The backend's assignment of an order to this kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {
-    /// Which assignment of the order: the backend counts them over all kitchens.
+    /// Number of the assignment. The backend counts an order's assignments across all kitchens.
     pub number: u64,
-    /// The outcome that told the backend that the order is about to be begun.
+    /// Number of the outcome that announced the start of the order to the backend.
     pub announced: Option<u64>,
-    /// The backend has acknowledged that: no other kitchen gets the order, and it may be begun here.
+    /// True if the backend has acknowledged the announcement. The order can then be started here, and the backend does not assign
+    /// it to another kitchen.
     pub cleared: bool,
 }
 
 impl Assignment {
-    /// A new one.
+    /// Creates an assignment that has not been announced yet.
     pub fn new(number: u64) -> Self {
         Self { number, announced: None, cleared: false }
     }
 }
 
-/// What the backend answered in one exchange, without the orders that it assigned: each of those has an entry of its own, whose index is its
-/// number. Everything in it may come twice, or late.
+/// The backend's answer in one exchange, without the newly assigned orders. Each of those orders gets its own log entry, whose
+/// index becomes the order's number. Every part of the answer may arrive late or more than once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackendAnswer {
-    /// Orders of the backend may be begun until this moment of kitchen time: the assignment lease.
+    /// End of the assignment lease, in kitchen time. Backend orders can be started until then.
     pub lease_until: Millis,
-    /// The backend keeps the outcomes up to this number.
+    /// The backend has stored the outcomes up to this number.
     pub acknowledged: u64,
-    /// The backend keeps what was logged up to this log index.
+    /// The backend has stored the kitchen's logs up to this log index.
     pub logged: Option<u64>,
-    /// Orders that are not its own any more, under these assignments.
+    /// Orders that the backend took back, with their assignment numbers.
     pub revoked: Vec<(OrderId, u64)>,
-    /// Orders that the client takes back, under these assignments, and why.
+    /// Orders that the client cancelled, with their assignment numbers and the reasons.
     pub cancelled: Vec<(OrderId, u64, String)>,
-    /// The version of the backend's configuration that the kitchen follows from now on.
-    pub configuration: Option<Followed>,
+    /// Version of the backend's configuration that the kitchen follows from now on.
+    pub configuration: Option<ConfigurationVersion>,
 }
 
 /// A version of the backend's configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Followed {
-    /// Its number.
+pub struct ConfigurationVersion {
     pub version: u64,
-    /// Why a part of it was refused.
+    /// Reason why part of it was refused. None if all of it was accepted.
     pub refused: Option<String>,
 }
 
-/// An order as the backend assigns it. May come twice, or late.
+/// An order that the backend assigned to this kitchen. It may arrive late or more than once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignedOrder {
-    /// The client's key.
+    /// ID chosen by the client.
     pub id: OrderId,
-    /// Which assignment of it.
+    /// Number of the assignment.
     pub assignment: u64,
-    /// One recipe for each pizza.
+    /// One recipe per pizza.
     pub items: Vec<RecipeId>,
-    /// Higher goes first.
+    /// Orders with a higher priority go first.
     pub priority: i8,
-    /// Ready within so many milliseconds from now.
+    /// Promised time until the order is ready, in milliseconds from now.
     pub promise_ms: Millis,
 }
 
-/// What a kitchen knows of the backend.
+/// State of the main backend, as known to the kitchen.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BackendStanding {
-    /// It has answered at least once: there is somebody to keep outcomes for.
+    /// True once the backend has answered for the first time. Before that, no outcomes are recorded for it.
     pub known: bool,
-    /// Until when its orders may be begun, in kitchen time.
+    /// End of the assignment lease, in kitchen time. Backend orders can be started until then.
     pub lease_until: Millis,
-    /// It keeps what was logged up to this log index.
+    /// The backend has stored the kitchen's logs up to this log index.
     pub logged: u64,
-    /// The version of its configuration that is followed.
-    pub configuration: Followed,
-    /// Outcomes that were not kept, because too many waited: changes of the kitchen's status, and escalations.
+    /// Version of the backend's configuration that the kitchen follows.
+    pub configuration: ConfigurationVersion,
+    /// Number of outcomes dropped because too many were waiting. Only escalations and changes to the kitchen's status are ever
+    /// dropped.
     pub dropped: u64,
 }

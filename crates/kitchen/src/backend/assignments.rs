@@ -1,9 +1,13 @@
-//! Orders of the main backend: assigned, announced, cleared, revoked.
+//! Orders from the main backend: how they are assigned, announced, cleared and revoked.
 //!
-//! Never in two kitchens. A lease alone leaves a hole: begun within the lease, cut off before that was told, given to another kitchen when the
-//! lease is over. So the kitchen announces that it is about to begin an order, and begins it once the backend has acknowledged that; the backend
-//! gives an announced order to nobody else. Orders are announced a little ahead, so that the line does not wait for the answer and goes on
-//! for a while without the backend. Beyond the lease nothing of the backend's is begun; what is begun is finished.
+//! An order must never be made in two kitchens. A lease alone can't ensure that. A kitchen could start an order within the lease
+//! and lose its connection before it reports the start. The lease would then expire, and the backend would assign the order to
+//! another kitchen. The kitchen therefore announces each start, and waits until the backend has acknowledged the announcement.
+//! The backend does not assign an announced order to another kitchen.
+//!
+//! Orders are announced a little in advance, so the devices do not have to wait for each acknowledgement, and can continue for a
+//! while without the backend. Once the lease has expired, no more backend orders are started, but those already started are
+//! finished.
 
 use crate::assignment::{AssignedOrder, Assignment, BackendAnswer};
 use crate::command::{NewOrder, Reply};
@@ -16,7 +20,7 @@ use crate::refusal::Refusal;
 use crate::rows::Archive;
 use crate::{Kitchen, PizzaId};
 
-/// So many pizzas are announced ahead, for each robot that prepares.
+/// Number of pizzas that are announced in advance, per before-oven robot.
 const AHEAD_PER_ROBOT: usize = 2;
 
 impl Kitchen {
@@ -28,7 +32,7 @@ impl Kitchen {
         if let Some(followed) = answer.configuration.as_ref().filter(|f| f.version >= standing.configuration.version) {
             standing.configuration = followed.clone();
         }
-        // First what it lost: an acknowledgement must not clear an order that is another kitchen's by now.
+        // Revoke orders first: the acknowledgement must not clear an order that now belongs to another kitchen.
         for (order, assignment) in &answer.revoked {
             self.revoke(order, *assignment);
         }
@@ -41,7 +45,8 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// The backend has these: what they announced may be begun.
+    /// Removes the outcomes that the backend has stored. If one of them announced the start of an order, that order can now be
+    /// started.
     fn acknowledge_upto(&mut self, upto: u64) {
         for outcome in self.feed.acknowledge_upto(upto) {
             if let News::Starting { order, assignment } = outcome.news {
@@ -56,27 +61,27 @@ impl Kitchen {
         }
     }
 
-    /// It is not this kitchen's any more. What is begun is thrown away: the backend gave it up.
+    /// Closes an order that the backend took back. Pizzas that have already been started are thrown away.
     fn revoke(&mut self, id: &OrderId, number: u64) {
         let ours = |o: &&Order| o.is_assigned(number);
         let Some(order) = self.orders.get(id).filter(ours) else { return };
         let end = if order.status == OrderStatus::Accepted { OrderStatus::Returned } else { OrderStatus::Cancelled };
-        self.give_up(id, end, "the backend took it back");
+        self.abandon_order(id, end, "the backend took it back");
     }
 
-    /// Ends an order that will not be made here.
-    pub(crate) fn give_up(&mut self, id: &OrderId, end: OrderStatus, why: &str) {
+    /// Closes an order that will not be made here.
+    pub(crate) fn abandon_order(&mut self, id: &OrderId, end: OrderStatus, why: &str) {
         for pizza in self.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
             self.discard(pizza, Spoiled::Cancelled, false);
         }
         self.end_order(id, end, Some(why.to_owned()));
     }
 
-    /// An order is this kitchen's: it is cooked here, or the backend learns why not.
+    /// Accepts an order from the backend, or tells the backend why it was refused.
     pub(crate) fn take_assignment(&mut self, assigned: &AssignedOrder, archive: &dyn Archive) -> Reply {
         self.meta.backend.known = true;
         if let Some((status, reason)) = self.known_assignment(assigned, archive) {
-            self.tell_order(&assigned.id, assigned.assignment, status, &reason);
+            self.report_assignment_status(&assigned.id, assigned.assignment, status, &reason);
             return Reply::Unchanged;
         }
         if self.orders.contains(&assigned.id) {
@@ -94,13 +99,19 @@ impl Kitchen {
                 Reply::Placed { number: self.meta.index, created: true }
             }
             Err(refusal) => {
-                self.tell_order(&new.id, assigned.assignment, OrderStatus::Returned, &refusal.to_string());
+                self.report_assignment_status(
+                    &new.id,
+                    assigned.assignment,
+                    OrderStatus::Returned,
+                    &refusal.to_string(),
+                );
                 Reply::Refused(refusal)
             }
         }
     }
 
-    /// What there is to tell of an order of that id that is here, or was; it is the same order, unless a local one has its id.
+    /// Returns the status to report if the kitchen already has an order with this ID. If that order was placed locally, it is a
+    /// different one, and the assigned order is returned to the backend.
     fn known_assignment(&mut self, assigned: &AssignedOrder, archive: &dyn Archive) -> Option<(OrderStatus, String)> {
         let local = || (OrderStatus::Returned, "this kitchen has a local order of that id".to_owned());
         if let Some(order) = self.orders.get(&assigned.id) {
@@ -108,7 +119,7 @@ impl Kitchen {
             if present.number >= assigned.assignment {
                 return None;
             }
-            // It was given away and came back, while it was here all the time.
+            // The backend assigned the order to another kitchen and then back to this one, which still had it.
             let status = order.status;
             self.assign(&assigned.id, Assignment::new(assigned.assignment));
             return Some((status, String::new()));
@@ -119,12 +130,12 @@ impl Kitchen {
         (!again).then(|| (known.status, known.reason.unwrap_or_default()))
     }
 
-    fn tell_order(&mut self, id: &OrderId, assignment: u64, status: OrderStatus, reason: &str) {
+    fn report_assignment_status(&mut self, id: &OrderId, assignment: u64, status: OrderStatus, reason: &str) {
         let reason = (!reason.is_empty()).then(|| reason.to_owned());
-        self.tell_backend(News::Order { order: id.clone(), assignment, status, reason });
+        self.queue_backend_news(News::Order { order: id.clone(), assignment, status, reason });
     }
 
-    /// Records how the backend assigned an order. What its pizzas wait for follows from that.
+    /// Records the assignment of an order, and updates what its pizzas are waiting for.
     fn assign(&mut self, id: &OrderId, assignment: Assignment) {
         self.orders.assign(id, assignment);
         for pizza in self.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
@@ -132,7 +143,7 @@ impl Kitchen {
         }
     }
 
-    /// Announces the next few orders of the backend, so that they are cleared when their turn comes.
+    /// Announces the next few backend orders, so that they have been cleared by the time they are due to start.
     pub(crate) fn announce_starts(&mut self) {
         if self.pizzas.unannounced().is_empty() || self.lease_is_over() {
             return;
@@ -143,13 +154,13 @@ impl Kitchen {
             let Some(order) = self.next_to_announce() else { return };
             ahead += order.pizzas.len();
             let (id, number) = (order.id.clone(), order.assignment.map_or(0, |a| a.number));
-            self.tell_backend(News::Starting { order: id.clone(), assignment: number });
+            self.queue_backend_news(News::Starting { order: id.clone(), assignment: number });
             let announced = Some(self.meta.feed_last);
             self.assign(&id, Assignment { announced, ..Assignment::new(number) });
         }
     }
 
-    /// Pizzas of orders that are announced or cleared, and not begun.
+    /// Returns the number of pizzas whose orders have been announced or cleared, but not started.
     fn announced_ahead(&self) -> usize {
         let cleared =
             self.pizzas.queue().iter().filter(|k| self.order_of(k.2).is_some_and(Order::is_returnable)).count();
@@ -164,12 +175,13 @@ impl Kitchen {
         self.pizzas.get(&pizza).and_then(|p| self.orders.get(&p.order))
     }
 
-    /// Orders of the backend may not be begun at the moment.
+    /// Returns true if the assignment lease has expired. In that case, no more backend orders are started.
     pub fn lease_is_over(&self) -> bool {
         self.meta.now >= self.meta.backend.lease_until
     }
 
-    /// Whether the backend's lease lets this pizza be begun. Local orders and those that are begun need none.
+    /// Returns true if the assignment lease allows this pizza to be started. Local orders and orders that have already been
+    /// started need no lease.
     pub(crate) fn lease_allows(&self, pizza: PizzaId) -> bool {
         !self.lease_is_over() || !self.order_of(pizza).is_some_and(Order::is_returnable)
     }

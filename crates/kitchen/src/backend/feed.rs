@@ -1,4 +1,4 @@
-//! What the main backend must learn: kept, in order, until it acknowledged.
+//! Numbered news for the main backend, stored until the backend has acknowledged it.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,63 +7,55 @@ use crate::ids::{DeviceId, Millis, OrderId};
 use crate::order::OrderStatus;
 use crate::table::{Table, owns_rows};
 
-/// With so many waiting, only what concerns orders is kept: those are bounded by what the backend has assigned, and a kitchen may be without
-/// the backend for weeks.
+/// Once this many outcomes are waiting, only news about orders is still added. The backend may be unreachable for weeks, but it
+/// can't assign new orders then, so the amount of news about orders is limited.
 pub const WAITING_MAX: usize = 10_000;
 
-/// One thing that the backend must learn.
+/// A numbered piece of news for the backend.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// Without gap, from 1.
+    /// Consecutive number, starting at 1.
     pub number: u64,
     /// Kitchen time.
     pub at: Millis,
-    /// Wall time, for people.
+    /// Wall-clock time, for display.
     pub wall: u64,
-    /// What.
     pub news: News,
 }
 
-/// What the backend must learn.
+/// News that the backend must receive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "news", rename_all = "snake_case")]
 pub enum News {
-    /// An order of the backend came to another status.
+    /// A backend order has a new status.
     Order {
-        /// The order.
         order: OrderId,
-        /// Under which assignment.
+        /// Number of the assignment.
         assignment: u64,
-        /// Where it is.
         status: OrderStatus,
-        /// Why it was cancelled, failed or returned.
+        /// Reason why it was cancelled or returned, or why it failed.
         reason: Option<String>,
     },
-    /// An order of the backend is about to be begun: it may, once this is acknowledged.
-    Starting {
-        /// The order.
-        order: OrderId,
-        /// Under which assignment.
-        assignment: u64,
-    },
-    /// The kitchen came to another status.
+    /// A backend order is about to be started. The kitchen waits until the backend has acknowledged this.
+    Starting { order: OrderId, assignment: u64 },
+    /// The kitchen has a new status.
     Kitchen {
-        /// NORMAL, DEGRADED, DRAINING, OUT_OF_ORDER, with the stages concerned.
+        /// NORMAL, DEGRADED, DRAINING or OUT_OF_ORDER, with the affected stages.
         status: String,
     },
-    /// A device failed too often.
+    /// A device has failed too often.
     Escalation {
-        /// The device.
         device: DeviceId,
-        /// So many failures …
+        /// Number of failures within the failure window.
         failures: u32,
-        /// … within so many milliseconds.
+        /// Length of the failure window, in milliseconds.
         within_ms: Millis,
     },
 }
 
 impl News {
-    /// It stands for something that would be lost otherwise; the rest is in the next report of the kitchen's state, too.
+    /// Returns true for news that must never be dropped. The backend learns of other news from the next report of the kitchen's
+    /// state.
     fn must_be_kept(&self) -> bool {
         match self {
             Self::Order { .. } | Self::Starting { .. } => true,
@@ -72,7 +64,7 @@ impl News {
     }
 }
 
-/// News that the backend has not acknowledged, by number.
+/// News that the backend has not acknowledged yet, by number.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Feed {
     rows: Table<u64, Outcome>,
@@ -85,7 +77,7 @@ impl Feed {
         self.rows.insert(outcome.number, outcome);
     }
 
-    /// Removes what the backend has acknowledged, and returns it.
+    /// Removes the outcomes that the backend has stored, and returns them.
     pub(super) fn acknowledge_upto(&mut self, upto: u64) -> Vec<Outcome> {
         let known: Vec<u64> = self.rows.range(..=upto).map(|(number, _)| *number).collect();
         known.iter().filter_map(|number| self.rows.remove(number)).collect()
@@ -93,8 +85,8 @@ impl Feed {
 }
 
 impl Kitchen {
-    /// Keeps something for the backend, where there is one.
-    pub(crate) fn tell_backend(&mut self, news: News) {
+    /// Adds news for the backend to the feed, if the kitchen has a backend.
+    pub(crate) fn queue_backend_news(&mut self, news: News) {
         if !self.meta.backend.known {
             return;
         }

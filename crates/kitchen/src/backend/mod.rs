@@ -1,4 +1,4 @@
-//! The main backend: orders that it assigns to this kitchen, and news that it has to acknowledge.
+//! The main backend: orders that it assigns to this kitchen, and news that it must acknowledge.
 
 pub mod assignment;
 pub mod assignments;

@@ -1,6 +1,8 @@
-//! How long an oven may bake: what it declares itself, and a ceiling that only the nodes' configuration files can change.
+//! Limits on the duration of a bake: the limit that each oven declares, and a ceiling that can be changed only in the nodes'
+//! configuration files.
 //!
-//! The node that takes charge brings the ceiling into the replicated state, so that all replicas judge alike. Holds since rules 3.
+//! The node that takes charge writes the ceiling into the replicated state, so that all replicas make the same decisions. Both
+//! limits apply since rules version 3.
 
 use crate::device::Device;
 use crate::ids::Millis;
@@ -12,7 +14,8 @@ use crate::{Action, Kitchen, Reply, Standing};
 pub const BAKE_MS_MAX: Millis = 1_800_000;
 
 impl Device {
-    /// The longest bake that an oven declares. None: it declares no limit, or is no oven.
+    /// Returns the maximum duration of a bake that the oven declares. Returns None if it declares no limit, or if the device is
+    /// not an oven.
     fn longest_bake_ms(&self) -> Option<Millis> {
         let bake = self.facts.actions.iter().find(|fact| fact.action == Action::Bake)?;
         Some(bake.max_ms).filter(|ms| *ms > 0)
@@ -27,13 +30,13 @@ impl Kitchen {
         }
     }
 
-    /// Whether this oven may bake by a recipe.
+    /// Returns true if the oven may bake this recipe.
     pub(crate) fn may_bake(&self, oven: &Device, recipe: &Recipe) -> bool {
         let within = |limit: Option<Millis>| limit.is_none_or(|limit| recipe.bake_ms <= limit);
         !self.errs_on_the_safe_side() || (within(self.meta.bake_ms_max) && within(oven.longest_bake_ms()))
     }
 
-    /// Refuses a recipe that no oven may bake. Before the first oven has announced itself, only the ceiling counts.
+    /// Rejects a recipe that no oven may bake. Until the first oven has announced itself, only the ceiling applies.
     pub(crate) fn check_bake(&self, recipe: &Recipe) -> Result<(), Refusal> {
         if !self.errs_on_the_safe_side() {
             return Ok(());

@@ -1,4 +1,4 @@
-//! Lanes that hold what they should not, lanes that lack what they should hold, and devices on their way back to work.
+//! Clears lanes that contain unexpected objects, detects missing pizzas, and tests devices before they return to work.
 
 use crate::device::{LaneState, Recovery, Standing};
 use crate::ids::{DeviceId, InstructionId, Lane};
@@ -8,8 +8,8 @@ use crate::report::{AttemptId, Content, Job};
 use crate::{Action, Condition, Device, DeviceKind, Kitchen, Life, Mode};
 
 impl Kitchen {
-    /// A pizza that is not where it should be, by the word of the device that should have it, is lost: it is made again.
-    pub(crate) fn miss_pizzas(&mut self) {
+    /// Remakes pizzas that are missing: the device that should hold them does not report them.
+    pub(crate) fn remake_missing_pizzas(&mut self) {
         use PizzaState as S;
         for id in self.ids_in(&[S::Prepped, S::Loading, S::Baked, S::Unloaded]) {
             let Some(place) = self.pizzas.get(&id).and_then(Pizza::place) else { continue };
@@ -22,8 +22,8 @@ impl Kitchen {
         }
     }
 
-    /// What lies somewhere and belongs to no pizza of the state is thrown away; what nobody knows is asked about. What a device said to a
-    /// former tenure is of the past: what lay there may be in somebody's gripper by now.
+    /// Throws away pizzas that the state no longer contains, and asks a person about unknown objects. Reports from an earlier
+    /// tenure are ignored, because a robot may have picked up the object since then.
     pub(crate) fn clear_lanes(&mut self) {
         let mut finds: Vec<(Place, Content, bool)> = Vec::new();
         let is_ours = |d: &&Device| matches!(d.standing, Standing::Adopted | Standing::Draining);
@@ -31,12 +31,12 @@ impl Kitchen {
         for device in self.devices.values().filter(is_ours).filter(|d| d.fence == epoch) {
             for (lane, state) in &device.lanes {
                 let Some(content) = state.content else { continue };
-                if self.is_left_alone(state, content)
+                if self.is_unused(state, content)
                     && state.blocked.is_none()
                     && self.is_foreign(content, &device.id, *lane)
                 {
                     let may = self.may_begin(device)
-                        || (device.may_go_on(self.epoch()) && !self.zone_held(&device.facts.zone));
+                        || (device.may_continue(self.epoch()) && !self.zone_held(&device.facts.zone));
                     finds.push((Place { device: device.id.clone(), lane: *lane }, content, may));
                 }
             }
@@ -46,8 +46,9 @@ impl Kitchen {
         }
     }
 
-    /// Nothing is at work there. A bake that goes on under a discarded pizza does not keep a robot from taking that out (since rules 3).
-    fn is_left_alone(&self, lane: &LaneState, content: Content) -> bool {
+    /// Returns true if no attempt is using the lane. Since rules version 3, the bake of a discarded pizza does not count, so that
+    /// a robot can take the pizza out while the bake is still running.
+    fn is_unused(&self, lane: &LaneState, content: Content) -> bool {
         let is_its_bake = |a: &AttemptId| a.task.job == Job::Bake && content == Content::Pizza(a.task.pizza);
         lane.busy.is_empty() || (self.errs_on_the_safe_side() && lane.busy.iter().all(is_its_bake))
     }
@@ -70,7 +71,7 @@ impl Kitchen {
             Content::Pizza(id) if !self.pizzas.contains(&id) => id,
             Content::Pizza(_) | Content::Unknown => return self.ask_to_clear(place),
         };
-        // Of two devices that show one pizza, one speaks of the past: whoever is second waits until the first is done.
+        // If two devices report the same pizza, one of the reports is outdated. Clear one lane after the other.
         if self.attempts.ids_of(gone).iter().any(|attempt| attempt.task.job == Job::Discard) {
             return;
         }
@@ -99,7 +100,7 @@ impl Kitchen {
         }
     }
 
-    /// A device on its way back is told to test itself once nothing lies on it.
+    /// Starts a self-test on each device that is returning to work and whose lanes are all clear.
     pub(crate) fn test_returned_devices(&mut self) {
         let epoch = self.epoch();
         let cleared = |d: &&Device| {
@@ -118,12 +119,12 @@ impl Kitchen {
         let ids: Vec<DeviceId> = self.devices.values().filter(cleared).map(|d| d.id.clone()).collect();
         for id in ids {
             let instruction = self.instruct(&id, Op::SelfTest, self.settings().start_within_ms);
-            let device = self.devices.get_mut(&id).expect("it was there a line ago");
+            let device = self.devices.get_mut(&id).expect("it was looked up above");
             device.recovery = Recovery::SelfTest(instruction);
         }
     }
 
-    /// A device passed its self-test: its next task is a trial.
+    /// Lets a device that has passed its self-test work again, starting with a single trial task.
     pub(crate) fn self_test_passed(&mut self, id: &DeviceId, instruction: InstructionId) {
         let Some(device) = self.devices.get_mut(id) else { return };
         if device.recovery == Recovery::SelfTest(instruction) {

@@ -1,63 +1,59 @@
-//! A device as the kitchen knows it: what it is, how it is, what its lanes hold, and whether it may work.
+//! State of a device, as known to the kitchen: its facts, its condition, the content of its lanes, and whether it may work.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use crate::command::Life;
-use crate::ids::{DeviceId, Epoch, InstructionId, Lane, Millis, PizzaId};
+use crate::ids::{DeviceId, Epoch, InstructionId, Lane, Millis};
 use crate::recipe::SPAN_MS_MAX;
 use crate::report::{AttemptId, Condition, Content, Mode};
 use crate::vocabulary::{Action, DeviceKind};
 
-/// What a device says it is and can do.
+/// Facts that a device declares about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Facts {
-    /// What it is.
     pub kind: DeviceKind,
-    /// Maker's name.
+    /// Manufacturer and model. For display only.
     pub model: String,
-    /// Firmware.
     pub firmware: String,
     /// Version of the device protocol.
     pub protocol: u32,
-    /// The part of the kitchen that it stands in; empty for no part.
+    /// Zone of the kitchen in which the device is located. Empty if none.
     pub zone: String,
-    /// Its grippers, slots or views.
+    /// Numbers of its grippers, oven slots or camera views.
     pub lanes: Vec<Lane>,
-    /// What it can do.
     pub actions: Vec<ActionFact>,
-    /// A camera: which steps it sees.
+    /// For a camera: the steps that it can inspect. Empty if it can inspect all.
     pub stages: Vec<String>,
-    /// How often its heart beats.
+    /// Interval between its heartbeats.
     pub heartbeat_ms: Millis,
-    /// How long it may start a task with `after` once no lease names it any more.
+    /// How long it may still start tasks with an `after` condition once its last lease has expired.
     #[serde(default)]
     pub orphan_ms: Millis,
 }
 
-/// The longest span for which a device may start tasks on its own; what the device protocol allows.
+/// Limit for `orphan_ms`, set by the device protocol.
 const ORPHAN_MS_MAX: Millis = 600_000;
 
-/// One thing that a device can do.
+/// An action that a device can perform, and how long it takes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ActionFact {
-    /// What.
     pub action: Action,
-    /// How long it usually takes, where no instruction says.
+    /// Usual duration, for tasks whose instruction does not specify one.
     pub typ_ms: Millis,
-    /// When its watchdog ends it.
+    /// Time after which the device's watchdog stops the action.
     pub max_ms: Millis,
 }
 
 impl Facts {
-    /// True when it says that it can do this.
+    /// Returns true if the device declares this action.
     pub fn can(&self, action: Action) -> bool {
         self.actions.iter().any(|a| a.action == action)
     }
 
-    /// Whether a kitchen can plan with them. What a device says goes into sums of moments on every replica: a figure without bounds
-    /// would end them all.
+    /// Rejects facts with values that the kitchen can't handle. Every replica calculates with these times, so an unbounded value
+    /// could cause an overflow and stop all replicas.
     pub fn check(&self) -> Result<(), String> {
         if let Some(action) = self.foreign_action() {
             return Err(format!("says it is a {} and claims to {action}: no such device does that", self.kind));
@@ -85,13 +81,13 @@ impl Facts {
         }
     }
 
-    /// An action that no device of this kind can do, if it claims one.
+    /// Returns an action that the device declares although no device of its kind can perform it.
     pub fn foreign_action(&self) -> Option<Action> {
         self.actions.iter().map(|a| a.action).find(|a| !actions_of(self.kind).contains(a))
     }
 }
 
-/// What devices of a kind may be told to do.
+/// Returns the actions that devices of a kind can perform.
 pub fn actions_of(kind: DeviceKind) -> &'static [Action] {
     match kind {
         DeviceKind::BeforeOven => &[Action::Prep, Action::Load, Action::Discard],
@@ -110,127 +106,115 @@ pub fn actions_of(kind: DeviceKind) -> &'static [Action] {
     }
 }
 
-/// Whether a device belongs to the kitchen: a person's word, or the site's setting.
+/// Whether a device belongs to the kitchen, as decided by a person or by the site's settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Standing {
-    /// It announced itself; nobody said yes yet.
+    /// It has announced itself and is waiting to be adopted.
     Pending,
-    /// It works here.
+    /// It belongs to the kitchen.
     Adopted,
-    /// It finishes what it has and gets nothing more.
+    /// It is finishing its current work and gets no more.
     Draining,
-    /// A technician has it.
+    /// A technician is working on it.
     Maintenance,
-    /// Gone for good.
+    /// It has been removed permanently.
     Retired,
 }
 
-/// How far a device is on its way back after a failure.
+/// Progress of a device's return to work after a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Recovery {
-    /// Nothing stands in the way.
+    /// Ready for work.
     Ready,
-    /// It rebooted with something on it: that must be cleared first.
+    /// Its lanes must be cleared first, for example after a reboot.
     Clearing,
-    /// It was told to test itself.
+    /// It must pass the self-test that this instruction requests.
     SelfTest(InstructionId),
-    /// One task on trial.
+    /// It gets a single trial task.
     Trial,
 }
 
-/// A span without work, after too many failures.
+/// A period in which a device gets no work, because it has failed too often.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quarantine {
-    /// It ends at this moment; None waits for a person.
+    /// End of the quarantine. If None, the quarantine lasts until a person ends it.
     pub until: Option<Millis>,
 }
 
-/// A failure on record.
+/// A recorded failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// When.
     pub at: Millis,
-    /// At which item, so that a bad recipe can be told from a bad robot: order number and position.
+    /// Order number and position of the item that failed. Shows whether the recipe or the robot is at fault.
     pub item: Option<(u64, u16)>,
 }
 
-/// What one lane holds, and which attempts may still touch it.
+/// Content of a lane, and the attempts that may still touch it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LaneState {
-    /// What is on it, by the device's word.
+    /// Content, as reported by the device.
     pub content: Option<Content>,
-    /// Attempts that are not proven over.
+    /// Attempts for which there is no proof yet that they have ended.
     pub busy: BTreeSet<AttemptId>,
-    /// The incident that asks a person to clear it.
+    /// Incident that asks a person to clear the lane.
     pub blocked: Option<u64>,
 }
 
 impl LaneState {
-    /// True when something new may be put there.
+    /// Returns true if a pizza can be put into the lane.
     pub fn is_free(&self) -> bool {
         self.content.is_none() && self.busy.is_empty() && self.blocked.is_none()
     }
 }
 
-/// A device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Device {
-    /// Its id.
     pub id: DeviceId,
-    /// What it says it is.
     pub facts: Facts,
-    /// Whether it belongs here.
     pub standing: Standing,
-    /// Held by an operator.
+    /// True if an operator has put it on hold.
     pub held: bool,
-    /// Whether it is alive.
     pub life: Life,
-    /// Its present life.
+    /// Boot ID, chosen at random when the device powers up.
     pub boot: Option<u64>,
-    /// The last revision of its state.
+    /// Revision of its last report.
     pub rev: u64,
-    /// Lives before this one, the latest last.
+    /// Earlier boot IDs, oldest first.
     pub former_boots: Vec<u64>,
-    /// When messages of a former life came lately: two devices with one id look like this.
+    /// Times of recent messages with an earlier boot ID. They indicate that two devices have the same ID.
     pub flips: Vec<Millis>,
-    /// Who may move it.
     pub mode: Mode,
-    /// How it is.
     pub condition: Condition,
-    /// Emergency stop.
+    /// True while it reports an emergency stop.
     pub estop: bool,
-    /// The highest epoch that it has seen.
+    /// Highest epoch that it has seen.
     pub fence: Epoch,
-    /// Codes of its present errors.
+    /// Codes of its current errors.
     pub errors: Vec<String>,
-    /// Its lanes.
     pub lanes: BTreeMap<Lane, LaneState>,
-    /// Failures within the window.
+    /// Failures within `failure_window_ms`.
     pub failures: Vec<Failure>,
-    /// All failures ever.
     pub failures_total: u64,
-    /// How often it was in quarantine; each time lasts longer.
+    /// Number of quarantines so far. Each one lasts longer than the one before.
     pub quarantines: u32,
-    /// The present one.
     pub quarantine: Option<Quarantine>,
-    /// Its way back.
     pub recovery: Recovery,
-    /// Steps that succeeded here.
+    /// Number of steps that succeeded.
     pub successes_total: u64,
-    /// It said no, or let something expire: nothing new before this moment.
+    /// Time until which it gets no new work, because it refused a task or let one expire.
     pub rest_until: Option<Millis>,
-    /// How often it said so since its last success.
+    /// Number of refusals since its last success.
     #[serde(default)]
     pub refusals: u32,
-    /// It rebooted, and its machine may still execute what it was told before. Since rules 3.
+    /// True if it has rebooted and its machine may still be executing earlier instructions. Since rules version 3.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub starts_up: bool,
 }
 
 impl Device {
-    /// A device that announced itself.
+    /// Creates the record of a device that has just announced itself.
     pub fn new(id: DeviceId, facts: Facts, standing: Standing) -> Self {
         let lanes = facts.lanes.iter().map(|lane| (*lane, LaneState::default())).collect();
         Self {
@@ -261,7 +245,7 @@ impl Device {
         }
     }
 
-    /// True when it counts for the kitchen's capacity: adopted, alive, and nothing keeps it from work for long.
+    /// Returns true if the device counts towards the kitchen's capacity: it is adopted and alive, and can work now or soon.
     pub fn is_up(&self) -> bool {
         self.standing == Standing::Adopted
             && matches!(self.life, Life::Live | Life::Suspect)
@@ -274,7 +258,7 @@ impl Device {
             && matches!(self.recovery, Recovery::Ready | Recovery::Trial | Recovery::SelfTest(_))
     }
 
-    /// True when it may be told to do something new under this epoch.
+    /// Returns true if the device can be given new work under this epoch.
     pub fn may_work(&self, epoch: Epoch) -> bool {
         let trial_running = || self.lanes.values().any(|lane| !lane.busy.is_empty());
         self.is_up()
@@ -288,8 +272,9 @@ impl Device {
             }
     }
 
-    /// True when it may be told to go on with what it holds: also while it drains or waits out a quarantine.
-    pub fn may_go_on(&self, epoch: Epoch) -> bool {
+    /// Returns true if the device can continue with the pizzas that it holds. It can do so even while it is draining or in
+    /// quarantine.
+    pub fn may_continue(&self, epoch: Epoch) -> bool {
         matches!(self.standing, Standing::Adopted | Standing::Draining)
             && self.life == Life::Live
             && self.fence == epoch
@@ -301,23 +286,18 @@ impl Device {
             && !matches!(self.recovery, Recovery::SelfTest(_))
     }
 
-    /// True while it rests after it said no again: nothing that can't wait is planned with it. Once is nothing: devices say no for
-    /// a moment.
+    /// Returns true while the device gets no work because it has refused several tasks in a row. During that time, no urgent
+    /// steps are planned for it. A single refusal does not count, because its cause is often gone a moment later.
     pub fn keeps_refusing(&self) -> bool {
         self.rest_until.is_some() && self.refusals > 1
     }
 
-    /// The lane that holds this pizza.
-    pub fn lane_with(&self, pizza: PizzaId) -> Option<Lane> {
-        self.lanes.iter().find(|(_, l)| l.content == Some(Content::Pizza(pizza))).map(|(lane, _)| *lane)
-    }
-
-    /// The first lane on which something may be begun.
+    /// Returns the first free lane.
     pub fn free_lane(&self) -> Option<Lane> {
         self.lanes.iter().find(|(_, l)| l.is_free()).map(|(lane, _)| *lane)
     }
 
-    /// One word for people: what it does, or why it does not work.
+    /// Returns the device's state as a single word, which says what the device is doing or why it is not working.
     pub fn state_word(&self) -> &'static str {
         match self.standing {
             Standing::Pending => return "PENDING",

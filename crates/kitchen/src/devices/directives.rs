@@ -1,4 +1,4 @@
-//! An operator's word about a device.
+//! Applies operators' directives to devices.
 
 use crate::command::{Directive, Life, Reply};
 use crate::device::{Device, Recovery, Standing};
@@ -14,36 +14,36 @@ impl Kitchen {
         };
         check(device, directive)?;
         let before = device.clone();
-        mark(self.devices.get_mut(id).expect("it was there a line ago"), directive);
+        mark(self.devices.get_mut(id).expect("it was looked up above"), directive);
         match directive {
             Directive::Release => self.end_quarantine(id),
-            Directive::Retire => self.believe_it_is_gone(id),
-            Directive::Maintain => self.spoil_what_it_held(id),
+            Directive::Retire => self.end_work_of_retired_device(id),
+            Directive::Maintain => self.remake_held_pizzas(id),
             Directive::HeatOff => {
                 self.cut_all_heat(id);
                 return Ok(Reply::Done);
             }
             Directive::Adopt | Directive::Drain | Directive::Hold | Directive::Resume => {}
         }
-        let after = self.devices.get(id).expect("it was there a line ago");
+        let after = self.devices.get(id).expect("it was looked up above");
         if *after == before {
             return Ok(Reply::Unchanged);
         }
         match (before.held, after.held) {
-            (false, true) => self.tell(id, Op::Hold),
-            (true, false) => self.tell(id, Op::Resume),
+            (false, true) => self.instruct_device(id, Op::Hold),
+            (true, false) => self.instruct_device(id, Op::Resume),
             (true, true) | (false, false) => {}
         }
         self.device_changed(id, &format!("{actor} said so"));
         Ok(Reply::Done)
     }
 
-    fn tell(&mut self, id: &DeviceId, op: Op) {
+    fn instruct_device(&mut self, id: &DeviceId, op: Op) {
         self.instruct(id, op, self.settings().start_within_ms);
     }
 }
 
-/// What a directive changes on the device itself.
+/// Applies the changes that a directive makes to the device itself.
 fn mark(device: &mut Device, directive: Directive) {
     match directive {
         Directive::Adopt => device.standing = Standing::Adopted,
@@ -62,7 +62,7 @@ fn mark(device: &mut Device, directive: Directive) {
     }
 }
 
-/// Whether a directive has a meaning for a device in this state.
+/// Rejects a directive that does not fit the device's current state.
 fn check(device: &Device, directive: Directive) -> Result<(), Refusal> {
     let gone = matches!(device.life, Life::Lost | Life::Stuck);
     let idle = device.lanes.values().all(|l| l.busy.is_empty());

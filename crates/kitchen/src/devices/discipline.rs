@@ -1,4 +1,4 @@
-//! Failures, refusals and quarantine: who fails too often works no more for a while, and the backend learns it once.
+//! Failures, refusals and quarantine. A device that fails too often gets no work for a while, and the backend is notified once.
 
 use crate::device::{Failure, Quarantine, Recovery};
 use crate::event::Event;
@@ -6,11 +6,12 @@ use crate::feed::News;
 use crate::ids::DeviceId;
 use crate::{Escalation, Kitchen};
 
-/// So many refusals without a success between them count as a failure.
+/// Number of consecutive refusals that count as one failure.
 const REFUSALS_MAX: u32 = 5;
 
 impl Kitchen {
-    /// It said no, or let something expire: it rests, each time for longer; who says nothing but no has failed.
+    /// Backs off from a device that has refused a task or let one expire: the device gets no new work for a while. Each back-off
+    /// is longer than the one before, up to 16 seconds. After several refusals in a row, a failure is recorded.
     pub(crate) fn device_refused(&mut self, id: &DeviceId, code: &str) {
         let now = self.meta.now;
         let Some(device) = self.devices.get_mut(id) else { return };
@@ -21,7 +22,7 @@ impl Kitchen {
         }
     }
 
-    /// A success ends a trial and a series of refusals.
+    /// Records a success. It completes the device's trial task and resets the number of refusals.
     pub(crate) fn device_succeeded(&mut self, id: &DeviceId) {
         let Some(device) = self.devices.get_mut(id) else { return };
         device.successes_total += 1;
@@ -31,7 +32,8 @@ impl Kitchen {
         }
     }
 
-    /// A failure on record; too many within the window mean quarantine, and the backend learns it once.
+    /// Records a failure. After too many failures within the failure window, the device is put into quarantine, and the backend
+    /// is notified once.
     pub(crate) fn device_failed(&mut self, id: &DeviceId, what: &str, item: Option<(u64, u16)>) {
         let now = self.meta.now;
         let (window, most) = (self.settings().failure_window_ms, self.settings().failures_max);
@@ -40,13 +42,13 @@ impl Kitchen {
         device.failures.push(Failure { at: now, item });
         device.failures_total += 1;
         let failures = device.failures.len() as u32;
-        let on_trial = device.recovery == Recovery::Trial;
+        let was_trial = device.recovery == Recovery::Trial;
         let free = device.quarantine.is_none();
         self.event(Event::DeviceFailed { device: id.clone(), what: what.to_owned() });
-        if free && (failures >= most || on_trial) {
-            self.quarantine(id, if on_trial { "it failed on trial" } else { "too many failures" });
+        if free && (failures >= most || was_trial) {
+            self.quarantine(id, if was_trial { "it failed on trial" } else { "too many failures" });
         }
-        // Once: what comes on top within the same window is known already.
+        // Escalate only once: further failures within the same window would tell the backend nothing new.
         if failures == most {
             self.escalate(id, failures, window);
         }
@@ -61,24 +63,25 @@ impl Kitchen {
         for number in oldest {
             self.escalations.remove(&number);
         }
-        self.tell_backend(News::Escalation { device: id.clone(), failures, within_ms });
+        self.queue_backend_news(News::Escalation { device: id.clone(), failures, within_ms });
         self.event(Event::Escalated { device: id.clone(), failures });
     }
 
-    /// No work for a while, each time for longer; then a self-test and one trial task.
+    /// Puts a device into quarantine. Each quarantine lasts longer than the one before. Afterwards, the device must pass a
+    /// self-test and one trial task.
     pub(crate) fn quarantine(&mut self, id: &DeviceId, why: &str) {
         let (now, first_ms) = (self.meta.now, self.settings().quarantine_ms);
         let Some(device) = self.devices.get_mut(id) else { return };
         let doublings = device.quarantines.min(5);
         device.quarantines += 1;
-        // One that waits for a person goes on doing so.
+        // Keep an existing quarantine: it may last until a person ends it.
         device.quarantine.get_or_insert(Quarantine { until: Some(now + (first_ms << doublings)) });
         device.recovery = Recovery::Clearing;
         self.device_changed(id, why);
     }
 
-    /// An item that fails everywhere says nothing about the robots.
-    pub(crate) fn forgive(&mut self, id: &DeviceId, item: (u64, u16)) {
+    /// Removes a device's failures that concern one item. If an item fails on every device, the robots are not at fault.
+    pub(crate) fn forget_item_failures(&mut self, id: &DeviceId, item: (u64, u16)) {
         let most = self.settings().failures_max;
         let Some(device) = self.devices.get_mut(id) else { return };
         device.failures.retain(|f| f.item != Some(item));
@@ -94,12 +97,13 @@ impl Kitchen {
         self.event(Event::DeviceChanged { device: id.clone(), state, why: why.to_owned() });
     }
 
-    /// Back from quarantine: a self-test follows once nothing lies on the device.
+    /// Ends a device's quarantine. A self-test follows once its lanes are clear.
     pub(crate) fn end_quarantine(&mut self, id: &DeviceId) {
         let most = self.settings().failures_max;
         let Some(device) = self.devices.get_mut(id) else { return };
         device.quarantine = None;
-        // What was escalated counts no more; what was not goes on counting within its window.
+        // If there were enough failures for an escalation, start counting again. Otherwise, they still count until they leave the
+        // failure window.
         if device.failures.len() as u32 >= most {
             device.failures.clear();
         }
@@ -107,7 +111,7 @@ impl Kitchen {
         self.device_changed(id, "its quarantine is over");
     }
 
-    /// A rest or a quarantine may be over.
+    /// Ends a device's back-off and its quarantine if their time is up.
     pub(crate) fn device_due(&mut self, id: &DeviceId) {
         let now = self.meta.now;
         let Some(device) = self.devices.get_mut(id) else { return };

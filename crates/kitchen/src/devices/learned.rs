@@ -1,7 +1,8 @@
-//! How long devices really take: learned from every success, per device, action and recipe.
+//! Learns from each successful attempt how long devices really take. The results are stored by device, action and recipe.
 //!
-//! Whole numbers only, and bounded, so that one odd report can't spoil the plan. All figures are thousandths of the time that the recipe
-//! names: a robot that is a tenth slower than every recipe says is at 1,100 whatever it makes.
+//! A pace is the measured time in thousandths of the time in the recipe. A robot that always takes 10% longer than the recipe
+//! says has a pace of 1,100, whatever it makes. Paces are integers within fixed limits, so that a single wrong report can't
+//! distort the plan much.
 
 use std::collections::BTreeMap;
 
@@ -11,28 +12,28 @@ use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::vocabulary::Action;
 use crate::{Attempt, Kitchen};
 
-/// The fastest and the slowest pace that is believed.
+/// Limits for a measured pace, in thousandths.
 const PACE_MIN: u32 = 250;
 const PACE_MAX: u32 = 4_000;
-/// So many recipes are told apart; further ones go by what the device does on the whole.
+/// Maximum number of recipes for which a separate pace is stored. For other recipes, the device's overall pace is used.
 const RECIPES_MAX: usize = 32;
-/// So many successes with a recipe make its own pace count.
+/// Number of successes with a recipe after which the separate pace for that recipe is used.
 const ENOUGH: u32 = 5;
-/// The latest counts for an eighth, once there are so many.
+/// Number of successes after which the latest one has a weight of one eighth.
 const MEMORY: u32 = 8;
 
-/// How long a device takes, in thousandths of what was planned, and how much that varies.
+/// Pace of a device, in thousandths of the planned time, and its variation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pace {
-    /// How many successes it is made of; stops at a thousand.
+    /// Number of successes that it is based on, at most 1,000.
     pub seen: u32,
-    /// The mean, the latest counting most.
+    /// Weighted mean. The latest success has the largest weight.
     pub mean: u32,
-    /// How far from the mean, on average.
+    /// Mean absolute deviation.
     pub deviation: u32,
 }
 
-/// Before anything was seen: as the recipe says, give or take 3 %.
+/// Pace before the first success: the time in the recipe, ±3%.
 impl Default for Pace {
     fn default() -> Self {
         Self { seen: 0, mean: 1_000, deviation: 20 }
@@ -46,34 +47,35 @@ impl Pace {
         self.mean = towards(self.mean, permille, self.seen.clamp(2, MEMORY));
     }
 
-    /// So long on average.
+    /// Returns the mean time for work that is planned to take `ms`.
     pub fn mean_ms(&self, ms: Millis) -> Millis {
         ms * u64::from(self.mean) / 1_000
     }
 
-    /// Nine of ten are done by then.
+    /// Returns the 90th percentile of the time for work that is planned to take `ms`.
     pub fn p90_ms(&self, ms: Millis) -> Millis {
         self.mean_ms(ms) + self.spread_ms(ms)
     }
 
-    /// How far one in ten is late. Where times are spread evenly, or normally, that is 1.6 times the mean deviation.
+    /// Returns the difference between the 90th percentile and the mean. For uniformly or normally distributed times, it is 1.6
+    /// times the mean deviation.
     pub fn spread_ms(&self, ms: Millis) -> Millis {
         ms * u64::from(self.deviation) * 16 / 10_000
     }
 }
 
-/// A step from one figure towards another, of one part in `parts`; at least 1, so that it arrives.
+/// Moves `from` towards `to` by 1/`parts` of the distance, but by at least 1, so that it eventually reaches `to`.
 fn towards(from: u32, to: u32, parts: u32) -> u32 {
     let step = from.abs_diff(to).div_ceil(parts);
     if to > from { from + step } else { from - step }
 }
 
-/// What is known of one action, of one device or of all.
+/// Learned paces for one action, for one device or for all.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Learned {
-    /// Whatever it makes.
+    /// Pace across all recipes.
     pub overall: Pace,
-    /// The recipes that it made, each for itself.
+    /// Pace for each recipe.
     pub recipes: BTreeMap<RecipeId, Pace>,
 }
 
@@ -87,15 +89,15 @@ impl Learned {
         }
     }
 
-    /// Its pace with a recipe: the recipe's own once that was seen often enough.
+    /// Returns the pace for a recipe. Until there are enough successes with the recipe, this is the device's overall pace.
     pub fn pace(&self, recipe: &RecipeId) -> Pace {
         self.recipes.get(recipe).filter(|p| p.seen >= ENOUGH).copied().unwrap_or(self.overall)
     }
 }
 
 impl Kitchen {
-    /// Learns from a success.
-    pub(crate) fn learn(&mut self, attempt: &Attempt) {
+    /// Learns from an attempt that succeeded.
+    pub(crate) fn learn_from_attempt(&mut self, attempt: &Attempt) {
         let Some(started_at) = attempt.started_at.filter(|_| attempt.typ_ms > 0) else { return };
         if attempt.times.is_some_and(|times| times.is_estimated) {
             return;
@@ -104,7 +106,7 @@ impl Kitchen {
         let permille = (took_ms * 1_000 / attempt.typ_ms).clamp(u64::from(PACE_MIN), u64::from(PACE_MAX)) as u32;
         let recipe = self.pizzas.get(&attempt.id.task.pizza).map(|p| p.recipe.clone());
         let action = attempt.id.task.job.action();
-        // A new device is expected to be like the others.
+        // A new device is expected to be as fast as the others.
         let others = self.learned.get(&(None, action)).map_or(Pace::default(), |l| l.overall);
         for device in [Some(attempt.device.clone()), None] {
             let key = (device, action);
@@ -118,18 +120,19 @@ impl Kitchen {
         }
     }
 
-    /// What is known of an action of a device; before it was seen at work, of that action of all devices.
+    /// Returns the learned paces of a device for an action. Before the device's first success, returns the paces of all devices
+    /// combined.
     pub fn learned(&self, device: &DeviceId, action: Action) -> Option<&Learned> {
         self.learned.get(&(Some(device.clone()), action)).or_else(|| self.learned.get(&(None, action)))
     }
 
-    /// The pace that is expected of a device for an action with a recipe.
+    /// Returns the expected pace of a device for an action with a recipe.
     pub fn pace(&self, device: &DeviceId, action: Action, recipe: &RecipeId) -> Pace {
         self.learned(device, action).map_or(Pace::default(), |l| l.pace(recipe))
     }
 
-    /// How long a device is expected to take for an action, whatever the recipe. Before it was seen at work, at least what it declares
-    /// (since rules 3).
+    /// Returns how long a device is expected to take for an action, whatever the recipe. Since rules version 3, a device that has
+    /// never completed the action is expected to take at least the time that it declares.
     pub(crate) fn expected_ms(&self, device: &DeviceId, action: Action, ms: Millis) -> Millis {
         let usual = self.learned(device, action).map_or(ms, |l| l.overall.mean_ms(ms));
         let is_new = !self.learned.contains(&(Some(device.clone()), action));
@@ -148,27 +151,27 @@ mod tests {
     }
 
     #[test]
-    fn who_is_always_as_planned_needs_no_margin() {
+    fn spread_is_zero_if_all_times_are_equal() {
         let pace = after([1_000; 20]);
         assert_eq!((pace.mean, pace.spread_ms(60_000)), (1_000, 0));
     }
 
     #[test]
-    fn who_is_always_slow_is_expected_to_be_slow() {
+    fn mean_and_p90_converge_to_measured_time() {
         let pace = after([1_300; 60]);
         assert_eq!((pace.mean_ms(1_000), pace.p90_ms(1_000)), (1_300, 1_300));
     }
 
     #[test]
-    fn nine_of_ten_of_an_even_spread_are_done_by_then() {
-        // From 900 to 1,100, all equally likely: nine of ten are below 1,080.
+    fn p90_covers_nine_in_ten_uniformly_distributed_times() {
+        // Evenly distributed from 900 to 1,100: nine in ten are below 1,080.
         let pace = after((0..400u32).map(|n| 900 + n * 67 % 201));
         assert!((1_050..=1_110).contains(&pace.p90_ms(1_000)), "{pace:?}");
         assert!((960..=1_040).contains(&pace.mean), "{pace:?}");
     }
 
     #[test]
-    fn one_odd_report_is_forgotten() {
+    fn p90_recovers_after_single_outlier() {
         let pace = after([1_000; 20].into_iter().chain([4_000]).chain([1_000; 40]));
         assert!(pace.p90_ms(1_000) < 1_050, "{pace:?}");
     }

@@ -1,4 +1,4 @@
-//! Devices: what they declare and report, and how the kitchen treats those that fail, hang, reboot or are lost.
+//! Devices: what they declare and report, and how the kitchen handles those that fail, get stuck, reboot or are lost.
 
 pub mod ceiling;
 mod clearing;
@@ -6,7 +6,7 @@ pub mod device;
 mod directives;
 mod discipline;
 pub mod learned;
-mod lives;
+mod liveness;
 mod reports;
 
 use crate::DeviceId;
@@ -15,7 +15,7 @@ use crate::table::{Table, owns_rows};
 
 use device::{Device, LaneState, Recovery};
 
-/// The devices that announced themselves. Other parts of the kitchen change only their lanes.
+/// The devices that have announced themselves. Code outside this module can change only their lanes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Devices {
     rows: Table<DeviceId, Device>,
@@ -24,12 +24,12 @@ pub(crate) struct Devices {
 owns_rows!(Devices, DeviceId, Device);
 
 impl Devices {
-    /// A lane, to be changed.
+    /// Returns a mutable reference to a lane.
     pub(crate) fn lane_mut(&mut self, place: &Place) -> Option<&mut LaneState> {
         self.rows.get_mut(&place.device)?.lanes.get_mut(&place.lane)
     }
 
-    /// Forgets what devices were doing, before the kitchen goes on from a backup.
+    /// Clears the devices' current work, because the kitchen is being restored from a backup.
     pub(crate) fn forget_work(&mut self) {
         for id in self.rows.keys().cloned().collect::<Vec<_>>() {
             let Some(device) = self.rows.get_mut(&id) else { continue };

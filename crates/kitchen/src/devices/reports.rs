@@ -1,4 +1,5 @@
-//! What devices say: facts and reports. A report is cumulative, so the latest one is enough; a lower revision is ignored.
+//! Records the facts and reports that devices send. Each report contains the complete state of its device, so only the latest one
+//! matters. Reports with lower revision numbers are ignored.
 
 use crate::command::{Life, Reply};
 use crate::device::{Device, Facts, Standing};
@@ -10,7 +11,7 @@ use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
 use crate::{Kitchen, PizzaId};
 
-/// How many former lives of a device are remembered.
+/// Maximum number of earlier boot IDs that are kept for a device.
 const FORMER_BOOTS_MAX: usize = 8;
 
 impl Kitchen {
@@ -23,7 +24,7 @@ impl Kitchen {
                 Err(Refusal::KindChanged { device: id.clone(), adopted, claimed })
             }
             Some(known) if known.standing != Standing::Retired => {
-                let device = self.devices.get_mut(id).expect("it was there a line ago");
+                let device = self.devices.get_mut(id).expect("it was looked up above");
                 for lane in &facts.lanes {
                     device.lanes.entry(*lane).or_default();
                 }
@@ -34,7 +35,7 @@ impl Kitchen {
                 let adopted = self.settings().adopt_at_once;
                 let standing = if adopted { Standing::Adopted } else { Standing::Pending };
                 let mut device = Device::new(id.clone(), facts.clone(), standing);
-                // Robots that were at its lanes when it was retired may be there still.
+                // Robots that were using its lanes when it was retired may still be using them.
                 for (lane, state) in self.devices.get(id).map(|d| d.lanes.clone()).unwrap_or_default() {
                     device.lanes.entry(lane).or_default().busy = state.busy;
                 }
@@ -53,7 +54,7 @@ impl Kitchen {
         let known_boot = device.boot;
         if known_boot == Some(report.boot) {
             let newer = report.rev > device.rev || (report.rev == device.rev && report.fence > device.fence);
-            // What a silent device said before still counts when it is heard again.
+            // After a period of silence, a device may report the same revision again. That report must still be processed.
             if !newer && device.life == Life::Live {
                 return Ok(Reply::Unchanged);
             }
@@ -61,7 +62,7 @@ impl Kitchen {
                 return Ok(Reply::Unchanged);
             }
         } else if device.former_boots.contains(&report.boot) {
-            report.tasks.iter().for_each(|task| self.believe_rejection(task));
+            report.tasks.iter().for_each(|task| self.accept_late_rejection(task));
             return Ok(self.record_flip(id));
         }
         let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
@@ -86,7 +87,8 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// A former life speaks again. Once may be a late message; twice within a minute are two devices with one id.
+    /// Handles a report with an earlier boot ID. A single such report can be a late message, but two within a minute mean that
+    /// two devices have the same ID.
     fn record_flip(&mut self, id: &DeviceId) -> Reply {
         let now = self.meta.now;
         let Some(device) = self.devices.get_mut(id) else { return Reply::Unchanged };
@@ -129,7 +131,7 @@ impl Kitchen {
         }
     }
 
-    /// A pizza whose place was uncertain turns up where a device says that it holds it.
+    /// Continues with pizzas whose location was unknown if the device reports that it holds them.
     fn find_pizzas(&mut self, id: &DeviceId) {
         let Some(device) = self.devices.get(id) else { return };
         let pizza_on = |(lane, content): (u8, Option<Content>)| match content {
@@ -140,13 +142,14 @@ impl Kitchen {
         for (lane, pizza) in held {
             let place = Place { device: id.clone(), lane };
             if self.pizzas.get(&pizza).is_some_and(|p| p.state == PizzaState::Uncertain) {
-                self.found(pizza, place);
+                self.resume_found_pizza(pizza, place);
             }
         }
     }
 
-    /// An uncertain pizza is here. An oven that does not bake it has spoiled it.
-    pub(crate) fn found(&mut self, id: PizzaId, place: Place) {
+    /// Continues with a pizza whose location was unknown until a device reported it. If that device is an oven, nothing happens
+    /// until it reports the bake.
+    pub(crate) fn resume_found_pizza(&mut self, id: PizzaId, place: Place) {
         use crate::vocabulary::Action;
         let Some(device) = self.devices.get(&place.device) else { return };
         let (bakes, unloads, preps) =
@@ -182,7 +185,7 @@ impl Kitchen {
         }
         let overdue = report.errors.iter().any(|e| e == "OVERDUE");
         match overdue {
-            true if self.errs_on_the_safe_side() => self.believe_overdue(id, &report.overdue),
+            true if self.errs_on_the_safe_side() => self.discard_reported_overdue(id, &report.overdue),
             true => self.discard_overdue(id),
             false => {}
         }

@@ -1,6 +1,6 @@
-//! Orders and their pizzas: what clients ask for, and what becomes of each pizza.
+//! Orders and their pizzas.
 //!
-//! Start with `pizza`: the function `advance` is the whole life of a pizza.
+//! Start reading with `advance` in `pizza`: it defines all states of a pizza and the transitions between them.
 
 pub mod food_safety;
 pub mod order;
@@ -30,12 +30,11 @@ pub(crate) struct Orders {
 owns_rows!(Orders, OrderId, Order);
 
 impl Orders {
-    /// Adds an order.
     pub(crate) fn insert(&mut self, order: Order) {
         self.rows.insert(order.id.clone(), order);
     }
 
-    /// Records how the backend assigned an order.
+    /// Records the backend's assignment of an order.
     pub(crate) fn assign(&mut self, id: &OrderId, assignment: Assignment) {
         if let Some(order) = self.rows.get_mut(id) {
             order.assignment = Some(assignment);
@@ -51,7 +50,7 @@ impl Orders {
     }
 }
 
-/// The pizzas of open orders. The indexes are derived from the rows and from what each order waits for.
+/// The pizzas of open orders. The indexes are derived from the rows and from the `Waiting` state of each order.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Pizzas {
     rows: Table<PizzaId, Pizza>,
@@ -64,14 +63,13 @@ pub(crate) struct Pizzas {
 owns_rows!(Pizzas, PizzaId, Pizza);
 
 impl Pizzas {
-    /// Adds a pizza. `waiting` is what its order waits for.
+    /// Adds a pizza. `waiting` is the `Waiting` state of its order.
     pub(crate) fn insert(&mut self, pizza: Pizza, waiting: Waiting) {
         let id = pizza.id;
         self.rows.insert(id, pizza);
         self.index(id, waiting);
     }
 
-    /// Removes a pizza.
     pub(crate) fn remove(&mut self, id: PizzaId) -> Option<Pizza> {
         let pizza = self.rows.remove(&id)?;
         self.forget_waiting(&pizza);
@@ -79,12 +77,12 @@ impl Pizzas {
         Some(pizza)
     }
 
-    /// The pizza, to be changed. Call `index` after a change of `state` or `parked`.
+    /// Returns a mutable reference to a pizza. Call `index` after changing `state` or `parked`.
     pub(crate) fn get_mut(&mut self, id: &PizzaId) -> Option<&mut Pizza> {
         self.rows.get_mut(id)
     }
 
-    /// Brings the indexes in step with a pizza. `waiting` is what its order waits for.
+    /// Updates the indexes after a change to a pizza or its order. `waiting` is the `Waiting` state of the order.
     fn index(&mut self, id: PizzaId, waiting: Waiting) {
         let Some(pizza) = self.rows.get(&id) else { return };
         let (key, state) = (queue_key(pizza), pizza.state);
@@ -112,28 +110,28 @@ impl Pizzas {
         self.announced.remove(&key);
     }
 
-    /// Forgets what was computed from the recipes.
+    /// Drops the cached results that depend on recipes, because a recipe has changed.
     pub(crate) fn recipes_changed(&mut self) {
         self.queue.recipes_changed();
         self.unannounced.recipes_changed();
     }
 
-    /// Pizzas that may be begun, the most urgent first.
+    /// Returns the pizzas that can be started, most urgent first.
     pub(crate) fn queue(&self) -> &Queue {
         &self.queue
     }
 
-    /// Pizzas whose start the backend must be told first.
+    /// Returns the pizzas whose start has not been announced to the backend yet.
     pub(crate) fn unannounced(&self) -> &Queue {
         &self.unannounced
     }
 
-    /// Pizzas whose start the backend was told, and has not acknowledged.
+    /// Returns the pizzas whose start was announced but has not been acknowledged by the backend yet.
     pub(crate) fn announced(&self) -> &BTreeSet<QueueKey> {
         &self.announced
     }
 
-    /// Pizzas that are begun and not packed, with their states.
+    /// Returns the pizzas that have been started but not packed yet, with their states.
     pub(crate) fn active(&self) -> &BTreeMap<PizzaId, PizzaState> {
         &self.active
     }

@@ -1,4 +1,4 @@
-//! An order: what a customer asked for, and what became of it.
+//! An order, its status, and the keys of its rows in the archive.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,28 +7,29 @@ use crate::command::{NewOrder, Source};
 use crate::ids::{Millis, OrderId, PizzaId, RecipeId};
 use crate::pizza::{Judgement, PastAttempt, Pizza, PizzaState, Spoiled};
 
-/// Where an order is. READY, CANCELLED, FAILED and RETURNED are its ends in the kitchen; COLLECTED follows READY in the archive.
+/// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. Once it is in the archive, READY can change to
+/// COLLECTED.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum OrderStatus {
-    /// Accepted; nothing is begun.
+    /// Accepted, but no pizza has been started.
     Accepted,
-    /// At least one pizza is begun.
+    /// At least one pizza has been started.
     InProgress,
-    /// All packed.
+    /// All pizzas are packed.
     Ready,
-    /// Handed out.
+    /// Handed over to the customer.
     Collected,
-    /// Taken back by the client.
+    /// Cancelled by the client.
     Cancelled,
-    /// It can't be made; a person decided so.
+    /// Given up by a person, because it can't be made.
     Failed,
-    /// Given back to the backend: it owns the order again.
+    /// Returned to the backend, which can assign it to another kitchen.
     Returned,
 }
 
 impl OrderStatus {
-    /// The word on the wire.
+    /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Accepted => "ACCEPTED",
@@ -41,7 +42,7 @@ impl OrderStatus {
         }
     }
 
-    /// The classic four that the backend knows: new, in_progress, completed, failed.
+    /// Returns the simplified status: new, in_progress, completed or failed. The backend's API also uses it.
     pub fn classic(self) -> &'static str {
         match self {
             Self::Accepted => "new",
@@ -51,7 +52,7 @@ impl OrderStatus {
         }
     }
 
-    /// True for an order that the kitchen still works on.
+    /// Returns true if the kitchen is still working on the order.
     pub fn is_open(self) -> bool {
         match self {
             Self::Accepted | Self::InProgress => true,
@@ -60,92 +61,85 @@ impl OrderStatus {
     }
 }
 
-/// What a pizza that nobody has begun waits for.
+/// Condition that must be met before the pizzas of an order can be started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Waiting {
-    /// Its turn.
+    /// No condition: the pizzas can be started when their turn comes.
     ToBegin,
-    /// That the backend is told.
+    /// The start must be announced to the backend.
     ToBeAnnounced,
-    /// That the backend has acknowledged it.
+    /// The start has been announced, and the backend must acknowledge it.
     ToBeCleared,
 }
 
-/// What a person said, on record.
+/// A person's request to remake a pizza.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Word {
-    /// Who.
+pub struct RemakeRequest {
     pub actor: String,
-    /// Why.
     pub reason: String,
 }
 
-/// A generation of an item that was not delivered.
+/// Record of a discarded pizza.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiscardedPizza {
-    /// Which one.
     pub pizza: PizzaId,
-    /// Why.
     pub reason: Spoiled,
-    /// How far it had come.
+    /// State in which it was discarded.
     pub state: PizzaState,
-    /// When.
+    /// Kitchen time at which it was discarded.
     pub at: Millis,
-    /// When, in wall time; 0 in what an earlier release recorded.
+    /// Wall-clock time at which it was discarded. 0 in records from earlier releases.
     #[serde(default)]
     pub wall: u64,
-    /// Which version of its recipe was begun; 0 if none was, or an earlier release began it.
+    /// Version of the recipe that was used. 0 if the pizza was not started, or was started by an earlier release.
     #[serde(default)]
     pub recipe_version: u32,
-    /// What was tried.
+    /// Its past attempts.
     pub history: Vec<PastAttempt>,
-    /// What cameras and persons said.
+    /// Verdicts of cameras and people.
     pub judgements: Vec<Judgement>,
-    /// The word of the person who had it made again.
+    /// Request to remake it, if a person made one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub word: Option<Word>,
+    pub word: Option<RemakeRequest>,
 }
 
-/// An order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Order {
-    /// The client's key.
+    /// ID chosen by the client.
     pub id: OrderId,
-    /// The log index that accepted it.
+    /// Number of the order: the index of the log entry that accepted it.
     pub number: u64,
-    /// Who ordered.
     pub source: Source,
-    /// How it stands with the backend; none for a local order.
+    /// The backend's assignment. None for a local order.
     #[serde(default)]
     pub assignment: Option<Assignment>,
     /// One recipe for each pizza.
     pub items: Vec<RecipeId>,
-    /// Higher goes first.
+    /// Orders with a higher priority go first.
     pub priority: i8,
-    /// What the client asked for, to recognise the same request.
+    /// Promised time that the client requested. Used to recognize repeated requests.
     pub promise_ms: Option<Millis>,
-    /// Where it is.
     pub status: OrderStatus,
-    /// The present generation of each item.
+    /// Current generation of each item.
     pub pizzas: Vec<PizzaId>,
-    /// Kitchen time of its acceptance.
+    /// Kitchen time at which it was accepted.
     pub placed_at: Millis,
-    /// Wall time of its acceptance, for people.
+    /// Wall-clock time at which it was accepted, for display.
     pub placed_wall: u64,
-    /// Promised moment, in kitchen time.
+    /// Kitchen time at which it should be ready.
     pub promised_at: Millis,
-    /// Kitchen time of its end.
+    /// Kitchen time at which it was closed.
     pub ended_at: Option<Millis>,
-    /// Wall time of its end, for people.
+    /// Wall-clock time at which it was closed, for display.
     pub ended_wall: Option<u64>,
-    /// Why it was cancelled, failed or returned.
+    /// Reason why it was cancelled or returned, or why it failed.
     pub reason: Option<String>,
-    /// Generations that were not delivered.
+    /// Discarded generations of its items.
     pub discarded: Vec<DiscardedPizza>,
 }
 
 impl Order {
-    /// True when this request is the one that placed this order.
+    /// Returns true if `new` repeats the request that placed this order.
     pub fn is_same(&self, new: &NewOrder) -> bool {
         self.assignment.is_none()
             && self.items == new.items
@@ -155,12 +149,12 @@ impl Order {
 }
 
 impl Order {
-    /// True when it is the backend's, under this assignment.
+    /// Returns true if the order's current assignment has this number.
     pub fn is_assigned(&self, number: u64) -> bool {
         self.assignment.is_some_and(|a| a.number == number)
     }
 
-    /// What those of its pizzas wait for that nobody has begun.
+    /// Returns the condition that must be met before its remaining pizzas can be started.
     pub fn waiting(&self) -> Waiting {
         match self.assignment {
             Some(a) if !a.cleared && self.status == OrderStatus::Accepted => {
@@ -174,32 +168,32 @@ impl Order {
         }
     }
 
-    /// True when it is the backend's and nothing of it is begun: another kitchen can make it.
+    /// Returns true if another kitchen can still make the order: it came from the backend, and none of its pizzas has been
+    /// started.
     pub fn is_returnable(&self) -> bool {
         self.assignment.is_some() && self.status == OrderStatus::Accepted
     }
 }
 
-/// An order that ended, with its last pizzas, as the archive keeps it.
+/// A closed order in the archive, with its pizzas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchivedOrder {
-    /// The order.
     pub order: Order,
-    /// The last generation of each item.
+    /// Last generation of each item.
     pub pizzas: Vec<Pizza>,
 }
 
-/// The archive's key of an order.
+/// Returns the archive key of an order.
 pub fn archive_key(id: &OrderId) -> Vec<u8> {
     [b"o/", id.as_str().as_bytes()].concat()
 }
 
-/// The order's number, if this is such a key.
+/// Extracts the order number from a key returned by `archive_number_key`. Returns None for other keys.
 pub fn number_of(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(b"n/")?.try_into().ok()?))
 }
 
-/// The archive's key that leads from an order's number to its id: sorts by arrival.
+/// Returns the archive key of the row that maps an order's number to its ID. These keys sort in order of arrival.
 pub fn archive_number_key(number: u64) -> Vec<u8> {
     [b"n/".as_slice(), &number.to_be_bytes()].concat()
 }

@@ -1,7 +1,7 @@
-//! One pizza, and the state machine that it goes through: `advance`.
+//! A pizza and its state machine, `advance`.
 //!
-//! The machine is pure: it knows which state follows which input and nothing else. Who gives the inputs: `outcome` (what
-//! devices reported) and `schedule` (what is begun next). The table of states × inputs is a golden file.
+//! `advance` is a pure function from state and input to the next state. The inputs come from `outcome` (reports from devices) and
+//! from `schedule` (steps that are being started). A golden file contains the expected result for each state and input.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,40 +11,39 @@ use crate::ids::{DeviceId, Lane, Millis, OrderId, PizzaId, RecipeId};
 use crate::report::Job;
 use crate::vocabulary::Verdict;
 
-/// Where a pizza is on its way.
+/// State of a pizza.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum PizzaState {
-    /// Nothing is done yet.
+    /// Not started.
     Queued,
-    /// A before-oven robot makes it.
+    /// A before-oven robot is preparing it.
     Prepping,
-    /// Made, in the gripper of its robot.
+    /// Prepared, and still in the gripper of the before-oven robot.
     Prepped,
-    /// An oven slot and an exit are reserved; the robot puts it in.
+    /// An oven slot and an exit are reserved, and the before-oven robot is loading it or will load it next.
     Loading,
     /// In the oven.
     Baking,
-    /// Done, still in the oven: from now on it can burn.
+    /// Baked, but still in the oven: it can burn.
     Baked,
-    /// An after-oven robot takes it out.
+    /// An after-oven robot is taking it out of the oven.
     Unloading,
     /// In the gripper of an after-oven robot.
     Unloaded,
     /// On a shelf.
     Shelved,
-    /// Sliced and packed.
+    /// An after-oven robot is slicing and packing it.
     Finishing,
-    /// Packed, not yet judged.
+    /// Packed, but its last inspection has no verdict yet.
     Finished,
-    /// Done: it can be handed out.
+    /// Packed and accepted: it can be handed over.
     Packed,
-    /// Nobody knows where it is.
+    /// Its location is unknown.
     Uncertain,
 }
 
 impl PizzaState {
-    /// Every state.
     pub const ALL: [Self; 13] = [
         Self::Queued,
         Self::Prepping,
@@ -62,47 +61,46 @@ impl PizzaState {
     ];
 }
 
-/// What happens to a pizza.
+/// An input to the state machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Input {
-    /// A robot is told to make it.
+    /// A robot was instructed to prepare it.
     PrepOpened,
-    /// It was not begun after all.
+    /// The preparation did not start.
     PrepAbandoned,
-    /// It is made.
+    /// The preparation is finished.
     PrepDone,
-    /// A slot and an exit are reserved for it.
+    /// An oven slot and an exit were reserved.
     SlotReserved,
-    /// The load came to nothing: its robot still holds it.
+    /// It was not loaded: the robot still holds it.
     LoadAbandoned,
-    /// The oven has it and bakes.
+    /// The oven has it and is baking it.
     BakeStarted,
-    /// The bake is over.
+    /// The bake is finished.
     BakeEnded,
-    /// A robot is told to take it out.
+    /// A robot was instructed to take it out of the oven.
     UnloadOpened,
-    /// The unload came to nothing: the oven still holds it.
+    /// It was not taken out: it is still in the oven.
     UnloadAbandoned,
-    /// A robot has it.
+    /// A robot took it out of the oven.
     UnloadDone,
-    /// It lies on a shelf.
+    /// A robot put it on a shelf.
     Shelved,
     /// A robot took it from the shelf.
     Fetched,
-    /// A robot is told to finish it.
+    /// A robot was instructed to finish it.
     FinishOpened,
-    /// It was not begun after all: the robot holds it.
+    /// The finishing step did not start: the robot still holds it.
     FinishAbandoned,
-    /// It is sliced and packed.
+    /// It was sliced and packed.
     FinishDone,
-    /// Nothing more is to be judged.
+    /// No further verdict is needed.
     Released,
-    /// Nobody knows where it is.
+    /// Its location is no longer known.
     CustodyLost,
 }
 
 impl Input {
-    /// Every input.
     pub const ALL: [Self; 17] = [
         Self::PrepOpened,
         Self::PrepAbandoned,
@@ -124,9 +122,9 @@ impl Input {
     ];
 }
 
-/// The state after an input; None where the input has no meaning in this state and must change nothing.
+/// Returns the next state, or None if the input is not valid in the current state. In that case, the caller must change nothing.
 ///
-/// A pizza whose place was uncertain may turn up in any of the places that a transfer can leave it.
+/// A pizza whose location is unknown can be found again anywhere a transfer may have left it.
 pub fn advance(state: PizzaState, input: Input) -> Option<PizzaState> {
     use PizzaState as S;
     let next = match (input, state) {
@@ -152,28 +150,28 @@ pub fn advance(state: PizzaState, input: Input) -> Option<PizzaState> {
     Some(next)
 }
 
-/// Why a pizza will not be delivered.
+/// Reason why a pizza was discarded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Spoiled {
-    /// Too long in the oven.
+    /// It stayed in the oven too long.
     Burnt,
-    /// Its robot failed with it, or at it.
+    /// A robot failed while handling it.
     Dropped,
-    /// A camera or a person judged it bad.
+    /// A camera or a person rejected it.
     JudgedBad,
-    /// It waited too long before the oven, or nobody knows how long.
+    /// It waited too long or for an unknown time.
     Stale,
-    /// Its oven failed, or its bake was interrupted.
+    /// The oven failed, or the bake was interrupted.
     BakeFailed,
-    /// Nobody knows where it is.
+    /// Its location is unknown, or the device that held it was lost.
     Lost,
     /// Its order was cancelled.
     Cancelled,
 }
 
 impl Spoiled {
-    /// The word on the wire and on record.
+    /// Returns the name used on the wire and in food-safety records.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Burnt => "BURNT",
@@ -187,28 +185,26 @@ impl Spoiled {
     }
 }
 
-/// Who has the pizza.
+/// Where a pizza is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Custody {
-    /// It does not exist yet.
+    /// The pizza does not exist yet.
     None,
-    /// A lane of a device.
+    /// In a lane of a device.
     On(Place),
-    /// It is being moved.
+    /// Being moved from one lane to another.
     Between(Place, Place),
-    /// Packed, on the counter.
+    /// Packed, and on the counter.
     Counter,
-    /// Nobody knows.
+    /// Unknown.
     Unknown,
 }
 
 /// A lane of a device.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Place {
-    /// The device.
     pub device: DeviceId,
-    /// Its lane.
     pub lane: Lane,
 }
 
@@ -218,131 +214,124 @@ impl std::fmt::Display for Place {
     }
 }
 
-/// The after-oven robot that is reserved to take a pizza out, and when.
+/// Reservation of the after-oven robot that will take a pizza out of its oven.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exit {
-    /// The robot.
+    /// Reserved robot.
     pub device: DeviceId,
-    /// From this moment …
+    /// Start of the reservation, in kitchen time.
     pub from: Millis,
-    /// … until this one.
+    /// End of the reservation, in kitchen time.
     pub until: Millis,
 }
 
-/// A step that waits for a verdict.
+/// A verdict that a pizza is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenGate {
-    /// Which inspection.
+    /// Inspection that must produce the verdict.
     pub job: Job,
-    /// How many looks were taken.
+    /// Number of inspections so far.
     pub looks: u8,
-    /// Since when it waits.
+    /// Kitchen time at which the pizza began to wait.
     pub since: Millis,
-    /// The incident that asks a person, once raised.
+    /// Incident that asks a person for the verdict, if one was raised.
     pub incident: Option<u64>,
 }
 
-/// What a camera or a person said of a step; None says that nobody judged it.
+/// Verdict of a camera or a person on a completed step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Judgement {
-    /// The inspection.
+    /// Inspection to which the verdict belongs.
     pub job: Job,
-    /// What was said.
+    /// The verdict. None if the step was not judged.
     pub verdict: Option<Verdict>,
-    /// When.
+    /// Kitchen time of the verdict.
     pub at: Millis,
 }
 
-/// The outcome on record of an attempt that still ran when its pizza was discarded.
+/// Recorded outcome of an attempt that was still running when its pizza was discarded.
 pub const OVERTAKEN: &str = "OVERTAKEN";
 
-/// One attempt that is over, for the record.
+/// Record of an attempt that has ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PastAttempt {
-    /// What was tried.
     pub job: Job,
-    /// Which try.
+    /// Number of the attempt at this job.
     pub number: u32,
-    /// On which device.
     pub device: DeviceId,
-    /// When it was decided, in kitchen time.
+    /// Kitchen time at which it was opened.
     pub opened_at: Millis,
-    /// When the device reported that it started.
+    /// Kitchen time at which it started, as reported by its device.
     pub started_at: Option<Millis>,
-    /// When its end was recorded.
+    /// Kitchen time at which it ended.
     pub ended_at: Millis,
-    /// SUCCEEDED, or why not; OVERTAKEN if it still ran when its pizza was discarded.
+    /// SUCCEEDED or the reason for the failure. OVERTAKEN if it was still running when its pizza was discarded.
     pub outcome: String,
-    /// When its end was recorded, in wall time; 0 in what an earlier release recorded.
+    /// Wall-clock time at which it ended. 0 in records from earlier releases.
     #[serde(default)]
     pub ended_wall: u64,
-    /// The temperature that its device reported, in tenths of a degree Celsius.
+    /// Temperature that the device reported, in tenths of a degree Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// True when its start or end was reported late and the device did not measure it. Since rules 3.
+    /// True if its start or end was reported late, without a time measured by the device. Since rules version 3.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_estimated: bool,
 }
 
-/// One pizza that is open. A discarded one leaves the state; what was its own is in its order's record.
+/// A pizza of an open order. A discarded pizza is removed from the state, but its history stays in the record of its order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pizza {
-    /// Its id.
     pub id: PizzaId,
-    /// Its order.
     pub order: OrderId,
-    /// How it is made.
     pub recipe: RecipeId,
-    /// The version of its recipe when it was begun; 0 before that.
+    /// Version of the recipe when the pizza was started. 0 before that.
     #[serde(default)]
     pub recipe_version: u32,
-    /// Where it is on its way.
     pub state: PizzaState,
-    /// Since when.
+    /// Kitchen time at which it entered this state.
     pub since: Millis,
-    /// Who has it.
     pub custody: Custody,
-    /// Promised moment, in kitchen time.
+    /// Kitchen time at which it should be ready.
     pub promised_at: Millis,
     /// Priority of its order.
     pub priority: i8,
-    /// All the work of its recipe when it was ordered, without waiting.
+    /// Time needed to make it from start to finish, without any waiting time, according to the recipe when the order was placed.
     pub work_ms: Millis,
-    /// When its dough is stale.
+    /// Kitchen time at which its dough becomes stale.
     pub stale_at: Option<Millis>,
-    /// The oven slot that is reserved for it, or has it.
+    /// Oven slot that is reserved for it or contains it.
     pub oven: Option<Place>,
-    /// The robot that will take it out.
+    /// Robot that will take it out of the oven.
     pub exit: Option<Exit>,
-    /// When its bake ends, as planned or as reported.
+    /// End of its bake in kitchen time, planned or reported.
     pub bake_end: Option<Millis>,
-    /// When it burns, if it is still in its oven.
+    /// Kitchen time at which it burns if it is still in its oven.
     pub burn_at: Option<Millis>,
-    /// When its oven reported the slot empty. Since rules 3.
+    /// Kitchen time at which its oven reported the slot empty. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_oven_at: Option<Millis>,
-    /// When a transfer must be agreed on by both sides.
+    /// Kitchen time by which the robot and the oven must agree on which of them holds it.
     pub transfer_by: Option<Millis>,
-    /// The verdict that it waits for.
+    /// Verdict that it is waiting for.
     pub gate: Option<OpenGate>,
     /// Verdicts so far.
     pub judgements: Vec<Judgement>,
-    /// Tries so far, by job.
+    /// Number of attempts so far, by job.
     pub tries: BTreeMap<Job, u32>,
-    /// Devices that failed at this item, over all its generations.
+    /// Devices that failed while handling this pizza or one that it replaces.
     pub failed_on: BTreeSet<DeviceId>,
-    /// The incident that parks it: nothing is begun until a person decides.
+    /// Incident that a person must decide before the pizza can be started. None if the pizza is not parked.
     pub parked: Option<u64>,
-    /// The incident that asks where it is.
+    /// Incident that asks a person where it is.
     pub incident: Option<u64>,
-    /// Nobody measured how long it has been where it is (cold start of all replicas).
+    /// True if no node measured how long it has been in this state, for example after a cold start of all replicas.
     pub unmeasured: bool,
-    /// What was tried.
+    /// Attempts that have ended.
     pub history: Vec<PastAttempt>,
 }
 
 impl Pizza {
-    /// A new one, with nothing done.
+    /// Returns a pizza that has not been started.
     pub fn new(id: PizzaId, order: &crate::order::Order, recipe: RecipeId, work_ms: Millis, now: Millis) -> Self {
         Self {
             id,
@@ -373,7 +362,7 @@ impl Pizza {
         }
     }
 
-    /// The lane that holds it, if one does.
+    /// Returns the lane that contains it, if any.
     pub fn place(&self) -> Option<&Place> {
         match &self.custody {
             Custody::On(place) => Some(place),

@@ -1,4 +1,4 @@
-//! What clients ask for: place, cancel, collect; and how an order ends.
+//! Places, cancels and closes orders, and records that they have been collected.
 
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
@@ -24,7 +24,7 @@ impl Kitchen {
         Ok(Reply::Placed { number: self.meta.index, created: true })
     }
 
-    /// Puts an order and its pizzas into the state.
+    /// Adds an order and its pizzas to the state.
     pub(crate) fn add_order(&mut self, new: &NewOrder, assignment: Option<Assignment>) {
         let now = self.meta.now;
         let mut order = self.new_order(new, assignment);
@@ -37,8 +37,8 @@ impl Kitchen {
         }
         let count = pizzas.len() as u32;
         self.event(Event::OrderAccepted { order: order.id.clone(), pizzas: count, source: order.source });
-        self.tell_of(&order);
-        // Before its pizzas: for what they wait, the order says.
+        self.report_order_status(&order);
+        // Insert the order first, because each pizza is indexed by the `Waiting` state of its order.
         self.orders.insert(order);
         for pizza in pizzas {
             self.add_pizza(pizza);
@@ -67,7 +67,7 @@ impl Kitchen {
         }
     }
 
-    /// Whether the kitchen takes this order at all.
+    /// Checks that the kitchen can accept this order.
     pub(crate) fn admit(&self, new: &NewOrder) -> Result<(), Refusal> {
         let most = self.settings().pizzas_per_order_max;
         if new.items.is_empty() || new.items.len() as u32 > most {
@@ -92,7 +92,7 @@ impl Kitchen {
         self.admit_in_time(new)
     }
 
-    /// What can't be ready in time, nor soon afterwards, is refused with the time that it would take.
+    /// Refuses an order that would be ready much later than promised. The refusal contains the expected time.
     fn admit_in_time(&self, new: &NewOrder) -> Result<(), Refusal> {
         let promise_ms = new.promise_ms.unwrap_or(self.settings().promise_ms);
         match self.ready_by_rate(&new.items) {
@@ -143,7 +143,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// An order whose pizzas are all packed is ready.
+    /// Closes an order as READY if all its pizzas are packed.
     pub(super) fn end_order_if_ready(&mut self, id: &OrderId) {
         let Some(order) = self.orders.get(id) else { return };
         let packed = |p: &PizzaId| self.pizzas.get(p).is_some_and(|p| p.state == PizzaState::Packed);
@@ -152,7 +152,7 @@ impl Kitchen {
         }
     }
 
-    /// Moves an order and its last pizzas from the state to the archive: its one end.
+    /// Closes an order: moves it and its pizzas from the state to the archive. Every order is closed here.
     pub(crate) fn end_order(&mut self, id: &OrderId, status: OrderStatus, reason: Option<String>) {
         let Some(mut order) = self.orders.remove(id) else { return };
         order.status = status;
@@ -161,7 +161,7 @@ impl Kitchen {
         order.ended_wall = Some(self.meta.wall);
         let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| self.take_pizza(*p)).collect();
         if self.errs_on_the_safe_side() {
-            pizzas.iter_mut().for_each(|pizza| self.end_silent_attempts(pizza));
+            pizzas.iter_mut().for_each(|pizza| self.record_and_cancel_attempts(pizza));
         }
         let slot = match status {
             OrderStatus::Cancelled => 1,
@@ -181,33 +181,35 @@ impl Kitchen {
         self.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
     }
 
-    /// An oven that the clock stood in for may not have reported the end of its bake yet.
-    fn end_silent_attempts(&mut self, pizza: &mut Pizza) {
+    /// Records and cancels attempts that are still open. For example, a bake is still open if the kitchen has assumed, based on
+    /// its own clock, that the bake has ended, but the oven has not reported that yet.
+    fn record_and_cancel_attempts(&mut self, pizza: &mut Pizza) {
         self.record_overtaken(pizza);
         for attempt in self.attempts.ids_of(pizza.id) {
             self.request_cancel(attempt);
         }
     }
 
-    /// When the backend's orders that are not begun go back to it: some time after the kitchen fell out of order.
+    /// Returns the time at which `return_orders` is due, or None if the kitchen can cook or has no orders to return.
     pub(crate) fn return_due_at(&self) -> Option<Millis> {
         let since = self.meta.out_of_order_since?;
         self.orders.values().any(Order::is_returnable).then(|| since + self.settings().return_after_ms)
     }
 
-    /// Gives the backend's orders that are not begun back to it: another kitchen can make them. Local ones wait.
+    /// Returns all backend orders that have not been started to the backend, so that other kitchens can make them. Local orders
+    /// stay here.
     pub(crate) fn return_orders(&mut self) {
         let orders: Vec<OrderId> = self.orders.values().filter(|o| o.is_returnable()).map(|o| o.id.clone()).collect();
         let why = format!("the kitchen is {}", self.meta.status.text());
         for id in orders {
-            self.give_up(&id, OrderStatus::Returned, &why);
+            self.abandon_order(&id, OrderStatus::Returned, &why);
         }
     }
 
-    /// Marks an order as begun.
+    /// Marks an order as started.
     pub(super) fn begin_order(&mut self, id: &OrderId) {
         if self.orders.get(id).is_some_and(|o| o.status == OrderStatus::Accepted) {
-            let order = self.orders.get_mut(id).expect("it was there a line ago");
+            let order = self.orders.get_mut(id).expect("it was looked up above");
             order.status = OrderStatus::InProgress;
             let order = order.clone();
             self.announce_order(&order);
@@ -216,19 +218,19 @@ impl Kitchen {
 
     fn announce_order(&mut self, order: &Order) {
         self.event(Event::OrderChanged { order: order.id.clone(), status: order.status });
-        self.tell_of(order);
+        self.report_order_status(order);
     }
 
-    /// The backend learns of its own orders.
-    fn tell_of(&mut self, order: &Order) {
+    /// Reports the order's status to the backend, if the order came from there.
+    fn report_order_status(&mut self, order: &Order) {
         let Some(assignment) = order.assignment else { return };
         let (order, status, reason) = (order.id.clone(), order.status, order.reason.clone());
-        self.tell_backend(News::Order { order, assignment: assignment.number, status, reason });
+        self.queue_backend_news(News::Order { order, assignment: assignment.number, status, reason });
     }
 }
 
-/// The archived order of this id. A row that can't be read is a broken invariant: this process wrote it.
+/// Reads an order from the archive. Panics if the row can't be decoded: only this module writes such rows.
 pub fn archived_order(archive: &dyn Archive, id: &OrderId) -> Option<ArchivedOrder> {
     let bytes = archive.get(&archive_key(id))?;
-    Some(decode(&bytes).expect("the archive holds what end_order wrote"))
+    Some(decode(&bytes).expect("archived orders can be decoded"))
 }

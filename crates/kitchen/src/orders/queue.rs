@@ -1,6 +1,7 @@
-//! Pizzas that wait, by urgency, and the work of the first of them: every new order asks for it, and few orders change it.
+//! Waiting pizzas in order of urgency, and the total work for the most urgent ones. The total is cached, because it is needed for
+//! each new order but rarely changes.
 //!
-//! Derived from `pizzas`, `orders` and `recipes`. What is remembered of the work is forgotten with whatever changes it.
+//! All of this is derived from `pizzas`, `orders` and `recipes`. The cached total is dropped when one of its inputs changes.
 
 use std::collections::{BTreeSet, btree_set};
 use std::sync::OnceLock;
@@ -9,22 +10,22 @@ use crate::limit::Mix;
 use crate::schedule::{LOOK_AHEAD, QueueKey};
 use crate::{PizzaId, Recipe};
 
-/// Pizzas that wait, the most urgent first.
+/// Waiting pizzas, the most urgent first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Queue {
     keys: BTreeSet<QueueKey>,
-    first: OnceLock<First>,
+    cached: OnceLock<CachedWork>,
 }
 
-/// The first that wait.
+/// Cached total work for the most urgent pizzas.
 #[derive(Clone, Copy, Debug)]
-struct First {
+struct CachedWork {
     work: Mix,
-    /// The last that counts. None if all that wait do.
+    /// Last pizza that is included. None if all waiting pizzas are included.
     last: Option<QueueKey>,
 }
 
-/// Two queues are equal when the same pizzas wait; what is remembered of them does not count.
+/// Compares the waiting pizzas, but not the cache.
 impl PartialEq for Queue {
     fn eq(&self, other: &Self) -> bool {
         self.keys == other.keys
@@ -32,53 +33,51 @@ impl PartialEq for Queue {
 }
 
 impl Queue {
-    /// A pizza waits.
     pub fn insert(&mut self, key: QueueKey) {
         if self.keys.insert(key) {
             self.changed_at(key);
         }
     }
 
-    /// A pizza does not wait any more, if it did.
+    /// Removes a pizza if it is in the queue.
     pub fn remove(&mut self, key: QueueKey) {
         if self.keys.remove(&key) {
             self.changed_at(key);
         }
     }
 
-    /// Recipes are others now.
+    /// Drops the cached total, because a recipe has changed.
     pub fn recipes_changed(&mut self) {
-        self.first.take();
+        self.cached.take();
     }
 
     fn changed_at(&mut self, key: QueueKey) {
-        let is_behind = self.first.get().is_some_and(|first| first.last.is_some_and(|last| key > last));
+        let is_behind = self.cached.get().is_some_and(|cached| cached.last.is_some_and(|last| key > last));
         if !is_behind {
-            self.first.take();
+            self.cached.take();
         }
     }
 
-    /// The work of as many as a pass of the schedule looks at.
-    pub fn first_work<'r>(&self, recipe_of: impl Fn(PizzaId) -> Option<&'r Recipe>) -> Mix {
+    /// Returns the total work for the `LOOK_AHEAD` most urgent pizzas.
+    pub fn most_urgent_work<'r>(&self, recipe_of: impl Fn(PizzaId) -> Option<&'r Recipe>) -> Mix {
         let sum_up = || {
             let some = self.keys.iter().take(LOOK_AHEAD);
             let last = self.keys.iter().nth(LOOK_AHEAD - 1).copied();
-            First { work: some.filter_map(|key| recipe_of(key.2)).collect(), last }
+            CachedWork { work: some.filter_map(|key| recipe_of(key.2)).collect(), last }
         };
-        self.first.get_or_init(sum_up).work
+        self.cached.get_or_init(sum_up).work
     }
 
-    /// All of them, the most urgent first.
+    /// Returns all pizzas, the most urgent first.
     pub fn iter(&self) -> btree_set::Iter<'_, QueueKey> {
         self.keys.iter()
     }
 
-    /// The most urgent.
+    /// Returns the most urgent pizza.
     pub fn first(&self) -> Option<&QueueKey> {
         self.keys.first()
     }
 
-    /// True if nobody waits.
     pub fn is_empty(&self) -> bool {
         self.keys.is_empty()
     }
@@ -94,23 +93,23 @@ mod tests {
     }
 
     #[test]
-    fn the_work_of_the_first_is_that_of_who_is_there_now() {
+    fn cached_total_equals_recomputed_total_after_each_change() {
         let menu = built_in_menu();
         let recipe_of = |id: PizzaId| menu.get(id.order as usize % menu.len());
         let mut queue = Queue::default();
-        // Behind the others, before them, and among them; then all leave, from both ends.
+        // Insert keys after the others, before them and among them. Then remove them from both ends.
         let order =
             (0..200).map(|n| 1_000 + n * 7).chain((0..50).map(|n| 900 - n * 3)).chain((0..50).map(|n| 1_003 + n * 7));
         let keys: Vec<_> = order.map(key).collect();
         for key in &keys {
             queue.insert(*key);
-            let anew: Mix = queue.iter().take(LOOK_AHEAD).filter_map(|key| recipe_of(key.2)).collect();
-            assert_eq!(queue.first_work(recipe_of), anew);
+            let recomputed: Mix = queue.iter().take(LOOK_AHEAD).filter_map(|key| recipe_of(key.2)).collect();
+            assert_eq!(queue.most_urgent_work(recipe_of), recomputed);
         }
         for key in keys.iter().step_by(2).chain(keys.iter().rev()) {
             queue.remove(*key);
-            let anew: Mix = queue.iter().take(LOOK_AHEAD).filter_map(|key| recipe_of(key.2)).collect();
-            assert_eq!(queue.first_work(recipe_of), anew);
+            let recomputed: Mix = queue.iter().take(LOOK_AHEAD).filter_map(|key| recipe_of(key.2)).collect();
+            assert_eq!(queue.most_urgent_work(recipe_of), recomputed);
         }
         assert!(queue.is_empty());
     }

@@ -1,11 +1,12 @@
-//! A person says that a pizza is bad: it is thrown away, and another one is made in its place.
+//! Remakes a pizza that a person rejected.
 //!
-//! This is the discard that a bad verdict causes, with a person's word on record. What is under way with the pizza is cancelled, and
-//! its lanes stay blocked until there is proof; what lies somewhere is thrown away by the device that has it, as ever. Nobody is
-//! blamed: a person who sees a bad pizza need not know who made it so.
+//! The pizza is discarded as if a camera had rejected it, and the person's name and reason are recorded. Attempts that are still
+//! running for it are cancelled, and their lanes stay blocked until there is proof that the attempts have ended. The device that
+//! holds the pizza throws it away. No failure is recorded for any device, because the person may not know which one caused the
+//! fault.
 
 use crate::ids::{OrderId, PizzaId};
-use crate::order::{OrderStatus, Word, archive_number_key};
+use crate::order::{OrderStatus, RemakeRequest, archive_number_key};
 use crate::pizza::{PizzaState, Spoiled};
 use crate::placing::archived_order;
 use crate::refusal::Refusal;
@@ -13,7 +14,8 @@ use crate::rows::Archive;
 use crate::{Kitchen, Reply};
 
 impl Kitchen {
-    /// Discards a pizza by a person's word. The id names a generation, so that the same request twice makes one pizza more and not two.
+    /// Discards a pizza that a person rejected. The ID includes the generation, so a repeated request does not remake the pizza
+    /// twice.
     pub(crate) fn remake_pizza(
         &mut self,
         id: PizzaId,
@@ -21,7 +23,7 @@ impl Kitchen {
         reason: &str,
         archive: &dyn Archive,
     ) -> Result<Reply, Refusal> {
-        let Some(pizza) = self.pizzas.get(&id) else { return self.remade_before(id, archive) };
+        let Some(pizza) = self.pizzas.get(&id) else { return self.reply_for_missing_pizza(id, archive) };
         if pizza.state == PizzaState::Queued {
             let hint = match pizza.parked {
                 Some(incident) => format!("nothing of it is made yet: decide incident {incident}"),
@@ -32,18 +34,19 @@ impl Kitchen {
         let order = pizza.order.clone();
         self.discard(id, Spoiled::JudgedBad, true);
         let cut = |text: &str| text.chars().take(200).collect::<String>();
-        let word = Word { actor: cut(actor), reason: cut(reason) };
+        let word = RemakeRequest { actor: cut(actor), reason: cut(reason) };
         if let Some(record) = self.orders.get_mut(&order).and_then(|order| order.discarded.last_mut()) {
             record.word = Some(word);
         }
         Ok(Reply::Done)
     }
 
-    /// What a request means whose pizza is not among the present ones: it was remade already, is out of the kitchen's hands, or never was.
-    fn remade_before(&self, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        let is_its = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
+    /// Returns the reply to a request for a pizza that is not in the state: it has already been remade, has left the kitchen or
+    /// never existed.
+    fn reply_for_missing_pizza(&self, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
+        let is_same = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
         if let Some(order) = self.orders.values().find(|order| order.number == id.order) {
-            let remade = order.discarded.iter().any(is_its);
+            let remade = order.discarded.iter().any(is_same);
             return if remade { Ok(Reply::Unchanged) } else { Err(Refusal::UnknownPizza { pizza: id }) };
         }
         let name = archive.get(&archive_number_key(id.order)).and_then(|name| String::from_utf8(name).ok());
@@ -51,7 +54,7 @@ impl Kitchen {
             name.and_then(|name| name.parse::<OrderId>().ok()).and_then(|order| archived_order(archive, &order));
         let Some(ended) = ended else { return Err(Refusal::UnknownPizza { pizza: id }) };
         let followed = ended.order.pizzas.iter().any(|p| p.item == id.item && p.generation > id.generation);
-        if ended.order.discarded.iter().any(is_its) && followed {
+        if ended.order.discarded.iter().any(is_same) && followed {
             return Ok(Reply::Unchanged);
         }
         if !ended.order.pizzas.contains(&id) {

@@ -1,4 +1,4 @@
-//! Pizzas come and go: added, moved from state to state, discarded, remade.
+//! Adds pizzas, changes their states, and discards and remakes them.
 
 use crate::Kitchen;
 use crate::event::Event;
@@ -7,7 +7,7 @@ use crate::incident::Question;
 use crate::order::{DiscardedPizza, Order, Waiting};
 use crate::pizza::{Custody, Input, Pizza, PizzaState, Spoiled, advance};
 
-/// The present rate is that of the last so many pizzas.
+/// Number of intervals between recently packed pizzas from which the current rate is computed.
 const PACKED_RECENT: usize = 16;
 
 impl Kitchen {
@@ -17,7 +17,7 @@ impl Kitchen {
         self.pizzas.insert(pizza, waiting);
     }
 
-    /// Takes a pizza out of the state.
+    /// Removes a pizza from the state.
     pub(super) fn take_pizza(&mut self, id: PizzaId) -> Option<Pizza> {
         let pizza = self.pizzas.remove(id)?;
         if pizza.state != PizzaState::Packed {
@@ -26,7 +26,7 @@ impl Kitchen {
         Some(pizza)
     }
 
-    /// Brings the indexes in step with a pizza or its order.
+    /// Updates the indexes after a change to a pizza or its order.
     pub(crate) fn index_pizza(&mut self, id: PizzaId) {
         if let Some(waiting) = self.pizzas.get(&id).map(|pizza| self.waiting_of(pizza)) {
             self.pizzas.index(id, waiting);
@@ -37,14 +37,15 @@ impl Kitchen {
         self.orders.get(&pizza.order).map_or(Waiting::ToBegin, Order::waiting)
     }
 
-    /// Gives an input to a pizza's state machine. False when it has no meaning there; then nothing changed.
+    /// Passes an input to a pizza's state machine. If the input is not valid in the pizza's state, returns false and changes
+    /// nothing.
     pub(crate) fn feed_pizza(&mut self, id: PizzaId, input: Input) -> bool {
         let now = self.meta.now;
         let Some(before) = self.pizzas.get(&id) else { return false };
         let Some(next) = advance(before.state, input) else { return false };
         let (from, order) = (before.state, before.order.clone());
         let recipe_version = self.recipes.get(&before.recipe).map_or(0, |recipe| recipe.version);
-        let pizza = self.pizzas.get_mut(&id).expect("it was there a line ago");
+        let pizza = self.pizzas.get_mut(&id).expect("it was looked up above");
         pizza.state = next;
         pizza.since = now;
         if next == PizzaState::Prepping {
@@ -72,10 +73,10 @@ impl Kitchen {
         self.meta.packed_at.push(self.meta.now);
     }
 
-    /// Discards a pizza for a reason; the same entry puts another one in its place where `remake` says so.
+    /// Discards a pizza. If `remake` is true, a new pizza immediately takes its place.
     ///
-    /// Its attempts are cancelled, and the lanes that they may touch stay blocked until there is proof: a remake is another
-    /// pizza and needs none.
+    /// The attempts for the discarded pizza are cancelled. The lanes that they may touch stay blocked until there is proof that
+    /// the attempts have ended. The new pizza can be started before that.
     pub(crate) fn discard(&mut self, id: PizzaId, reason: Spoiled, remake: bool) {
         let Some(mut pizza) = self.take_pizza(id) else { return };
         if pizza.state == PizzaState::Packed {
@@ -113,11 +114,11 @@ impl Kitchen {
 
     fn remake(&mut self, old: &Pizza) -> PizzaId {
         let id = old.id.remade();
-        let order = self.orders.get_mut(&old.order).expect("a pizza in the state has its order there");
+        let order = self.orders.get_mut(&old.order).expect("an open pizza's order is in the state");
         order.pizzas[usize::from(id.item)] = id;
         let mut pizza = Pizza::new(id, order, old.recipe.clone(), old.work_ms, self.meta.now);
         pizza.failed_on = old.failed_on.clone();
-        let give_up = id.generation >= self.settings().remakes_max || self.failed_on_two_of_a_kind(&pizza);
+        let give_up = id.generation >= self.settings().remakes_max || self.failed_on_two_devices_of_same_kind(&pizza);
         self.add_pizza(pizza);
         if give_up {
             self.park(id);
@@ -125,24 +126,25 @@ impl Kitchen {
         id
     }
 
-    fn failed_on_two_of_a_kind(&self, pizza: &Pizza) -> bool {
+    fn failed_on_two_devices_of_same_kind(&self, pizza: &Pizza) -> bool {
         let mut kinds: Vec<_> =
             pizza.failed_on.iter().filter_map(|d| self.devices.get(d)).map(|d| d.facts.kind).collect();
         kinds.sort_unstable();
         kinds.windows(2).any(|pair| pair[0] == pair[1])
     }
 
-    /// Nothing more is begun for this pizza until a person decides: the recipe is to blame, so the robots' counters are restored.
+    /// Parks a pizza until a person has decided how to continue. The recipe is assumed to be at fault, so the failures no longer
+    /// count against the robots.
     fn park(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let question = Question::ItemFails { order: pizza.order.clone(), pizza: id, recipe: pizza.recipe.to_string() };
         let devices: Vec<_> = pizza.failed_on.iter().cloned().collect();
         let incident = self.raise_incident(question, None);
-        let pizza = self.pizzas.get_mut(&id).expect("it was there a line ago");
+        let pizza = self.pizzas.get_mut(&id).expect("it was looked up above");
         pizza.parked = Some(incident);
         self.index_pizza(id);
         for device in devices {
-            self.forgive(&device, (id.order, id.item));
+            self.forget_item_failures(&device, (id.order, id.item));
         }
     }
 }

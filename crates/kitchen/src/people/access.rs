@@ -1,5 +1,5 @@
-//! Who may use the API: tokens, as what was computed outside keeps them. Nothing here draws a token, hashes one or judges whether one is
-//! still good: its end is wall time, and wall time decides nothing in `apply`. The API does all three.
+//! API tokens. This module only stores them. The API generates and hashes them, and checks whether they have expired. Expiry
+//! depends on wall-clock time, which `apply` must not use for decisions.
 
 use std::fmt;
 
@@ -10,37 +10,35 @@ use crate::ids::{Millis, TokenId};
 use crate::refusal::Refusal;
 use crate::{Kitchen, Reply};
 
-/// How many tokens a kitchen keeps: each is looked at with every request.
+/// Maximum number of tokens. Each request's token is compared with all of them.
 pub const TOKENS_MAX: usize = 1_000;
-/// How long a token may live at most, in milliseconds: ten years.
+/// Longest lifetime of a token, in milliseconds: ten years.
 pub const LIFE_MS_MAX: Millis = 10 * 365 * 86_400_000;
-/// The longest name, in characters.
+/// Longest name of a token, in characters.
 pub const NAME_LENGTH_MAX: usize = 48;
 
-/// Milliseconds of an hour.
 const HOUR_MS: u64 = 3_600_000;
 
-/// What a token allows.
+/// Permissions of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Looks at everything, changes nothing.
+    /// Can read everything, but change nothing.
     Viewer,
-    /// Acts in the kitchen.
+    /// Can operate the kitchen.
     Operator,
-    /// A shop's program: orders and quotes. Since rules 3.
+    /// For a shop's software: can place orders and request quotes. Since rules version 3.
     Shop,
-    /// The main backend in poll mode: the exchange.
+    /// For the main backend in poll mode: can exchange orders and news with the kitchen.
     Backend,
-    /// Everything, replicas, settings and tokens included.
+    /// Can do everything, including changes to replicas, settings and tokens.
     Admin,
 }
 
 impl Role {
-    /// Every role.
     pub const ALL: [Self; 5] = [Self::Viewer, Self::Operator, Self::Shop, Self::Backend, Self::Admin];
 
-    /// The word on every wire.
+    /// Returns the name used in messages and in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Viewer => "viewer",
@@ -58,13 +56,13 @@ impl fmt::Display for Role {
     }
 }
 
-/// SHA-256 of a token, in 64 lower-case hexadecimal digits. Not shown: who looks at a log need not have it.
+/// SHA-256 of a token, as 64 lower-case hexadecimal digits. `Debug` hides it, so that it does not appear in logs.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct TokenHash(String);
 
 impl TokenHash {
-    /// The digits.
+    /// Returns the hexadecimal digits.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -91,53 +89,51 @@ impl fmt::Debug for TokenHash {
     }
 }
 
-/// A token as it is proposed.
+/// A token to be added.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewToken {
-    /// The caller's key.
+    /// ID chosen by the caller. Repeating the request with the same ID changes nothing.
     pub id: TokenId,
-    /// Whose it is: the actor of what is done with it.
+    /// Name of the token's holder, recorded as the actor of each request.
     pub name: String,
-    /// What it allows.
     pub role: Role,
-    /// What is kept of it.
     pub hash: TokenHash,
-    /// How long it is good, in wall time from its entry; None for ever.
+    /// Lifetime in milliseconds of wall-clock time, starting when the token is added. None if it never expires.
     pub life_ms: Option<Millis>,
 }
 
-/// A token of the kitchen.
+/// A token that gives access to the kitchen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Token {
-    /// As it was proposed.
     pub new: NewToken,
-    /// When it was added, in wall time.
+    /// Wall-clock time at which it was added.
     pub added_wall: u64,
-    /// Who added it.
     pub added_by: String,
-    /// The last hour in which it was used, counted from 1970; None if it never was.
+    /// Last hour in which it was used, in hours since 1970. None if it was never used.
     #[serde(default)]
     pub used_hour: Option<u64>,
 }
 
 impl Token {
-    /// When it stops being good, in wall time; None for never.
+    /// Returns the wall-clock time at which it expires, or None if it never expires.
     pub fn ends_wall(&self) -> Option<u64> {
         self.new.life_ms.map(|life| self.added_wall.saturating_add(life))
     }
 
-    /// True for an admin's that never ends: the key that nobody may lock himself out without.
+    /// Returns true for an admin token that never expires. The last such token is protected, so that administrators can't lock
+    /// themselves out.
     fn is_lasting_admin(&self) -> bool {
         self.new.role == Role::Admin && self.new.life_ms.is_none()
     }
 }
 
-/// The hour of a wall time, counted from 1970.
+/// Converts a wall-clock time to hours since 1970.
 pub fn hour_of(wall_ms: u64) -> u64 {
     wall_ms / HOUR_MS
 }
 
-/// True for 1 to 48 letters, digits, `_ . @ -`: a name in front of a colon can't be mistaken for what somebody claims behind it.
+/// Returns true for 1 to 48 letters, digits and `_ . @ -`. A colon is not allowed, because the audit log uses it to separate the
+/// token's name from the name that the caller gives.
 pub fn is_name(name: &str) -> bool {
     let allowed = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '@' | '-');
     (1..=NAME_LENGTH_MAX).contains(&name.chars().count()) && name.chars().all(allowed)
@@ -155,21 +151,23 @@ impl NewToken {
         Ok(())
     }
 
-    /// The same token, asked for once more: its hash is of another draw.
-    fn is_again(&self, known: &Self) -> bool {
+    /// Returns true if this request repeats the one that added the token `known`. The hash may differ, because a repeated request
+    /// may contain a newly generated token.
+    fn is_repeat_of(&self, known: &Self) -> bool {
         (&self.name, self.role, self.life_ms) == (&known.name, known.role, known.life_ms)
     }
 }
 
 impl Kitchen {
-    /// Adds a token; the same once more changes nothing. The `first` one is added only while no lasting admin's is there.
+    /// Adds a token. Repeating the request changes nothing. If `first` is true, the token is added only if the kitchen has no
+    /// permanent admin token yet.
     pub(crate) fn add_token(&mut self, new: &NewToken, first: bool, actor: &str) -> Result<Reply, Refusal> {
         new.check()?;
         if first && self.has_lasting_admin() {
             return Ok(Reply::Unchanged);
         }
         match self.tokens.get(&new.id) {
-            Some(known) if new.is_again(&known.new) => return Ok(Reply::Unchanged),
+            Some(known) if new.is_repeat_of(&known.new) => return Ok(Reply::Unchanged),
             Some(_) => return Err(Refusal::TokenKeyReused { token: new.id.clone() }),
             None => self.check_room_for(new)?,
         }
@@ -191,7 +189,7 @@ impl Kitchen {
         Ok(())
     }
 
-    /// Takes a token away. Without `even_last` a lasting admin's token stays until there is another one.
+    /// Revokes a token. The last permanent admin token can be revoked only if `even_last` is true.
     pub(crate) fn revoke_token(&mut self, id: &TokenId, even_last: bool, actor: &str) -> Result<Reply, Refusal> {
         let token = self.tokens.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
         let others = self.tokens.values().filter(|t| t.new.id != *id && t.is_lasting_admin()).count();
@@ -204,7 +202,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Notes that a token was used in an hour. Hours do not go back.
+    /// Records the last hour in which a token was used. An earlier hour changes nothing.
     pub(crate) fn note_token_use(&mut self, id: &TokenId, hour: u64) -> Result<Reply, Refusal> {
         let known = self.tokens.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
         if known.used_hour >= Some(hour) {
@@ -216,7 +214,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// True when an admin's token is there that never ends.
+    /// Returns true if there is an admin token that never expires.
     pub fn has_lasting_admin(&self) -> bool {
         self.tokens.values().any(Token::is_lasting_admin)
     }

@@ -1,7 +1,8 @@
-//! The audit log: one record for every command that a person or a program asked for by the API, with who asked, why, and what came of it.
+//! The audit log: a record of every command requested through the API, with its actor, reason and result.
 //!
-//! A record is written by the entry that it is about, so that nothing changes without one and all replicas write the same. It decides
-//! nothing. What devices report and what the tenure decides leaves none: orders and pizzas have histories of their own.
+//! The log entry that executes a command also writes its audit record, so every change is recorded, and all replicas write the
+//! same records. No decision depends on the audit log. It does not contain reports from devices or decisions by the node in
+//! charge: these are recorded in the histories of orders and pizzas.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,92 +12,90 @@ use crate::ids::Millis;
 use crate::rows::{Row, decode, encode};
 use crate::{Decision, Entry, Kitchen, Reply};
 
-/// How many records are kept; the oldest go. A kitchen with a thousand orders a day keeps those of more than a year.
+/// Maximum number of records. Older ones are deleted. At a thousand orders a day, the records cover more than a year.
 pub const RECORDS_MAX: u64 = 1_000_000;
 
-/// Who asked for a command, and why.
+/// Actor and reason of a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Asked {
-    /// Whose token it is, and behind a colon whom the caller says he is.
+pub struct AuditContext {
+    /// Name of the token, followed by a colon and the name that the caller gave, if any.
     pub actor: String,
-    /// What the token allows. None where access is open: nobody vouches for the actor.
+    /// Role of the token. None if the API requires no token. In that case, the actor is not verified.
     pub role: Option<Role>,
-    /// Why, or nothing.
+    /// Reason that the caller gave. Empty if none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
-    /// What it changes, where the command alone does not tell.
+    /// Description of the change, if the command alone does not show it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub change: String,
 }
 
-impl Asked {
-    /// Who, and why: for events, which name an actor alone.
+impl AuditContext {
+    /// Returns the actor and the reason as one string, for events that have no field for the reason.
     pub fn signature(&self) -> String {
         let Self { actor, reason, .. } = self;
         if reason.is_empty() { actor.clone() } else { format!("{actor} ({reason})") }
     }
 }
 
-/// What came of it.
+/// Result of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum AuditOutcome {
-    /// It was done.
+    /// The command was executed.
     Done,
-    /// It was so already.
+    /// Nothing changed: the state was already as requested.
     Unchanged,
-    /// It is about to be tried, outside the kitchen's own state. What fails leaves another record.
+    /// An action that changes more than the kitchen's state is about to be tried. If it fails, another record follows.
     Begun,
-    /// The kitchen, or the cluster, said no.
+    /// The kitchen or the cluster refused the command.
     Refused,
 }
 
-/// A record as the archive keeps it.
+/// A record, as stored in the archive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditRecord {
-    /// Log index of the entry that it is about.
+    /// Log index of the entry.
     pub index: u64,
     /// Kitchen time of the entry.
     pub at: Millis,
-    /// Wall time of the entry, in milliseconds since 1970.
+    /// Wall-clock time of the entry, in milliseconds since 1970.
     pub wall: u64,
-    /// Who asked, and why.
-    pub asked: Asked,
-    /// What was asked for, as the API's description names the operation: `hold_device`.
+    pub asked: AuditContext,
+    /// Name of the operation in the API description, for example `hold_device`.
     pub action: String,
-    /// What it is about, as the API's path has it behind `/v1/`: `devices/oven1`.
+    /// Path of the object in the API without `/v1/`, for example `devices/oven1`.
     pub object: String,
-    /// More of what was asked for, for people.
+    /// Further details, for display.
     #[serde(default)]
     pub detail: String,
-    /// What came of it.
     pub outcome: AuditOutcome,
-    /// Why it was refused; else nothing.
+    /// Reason for the refusal. Empty if the command was not refused.
     #[serde(default)]
     pub refusal: String,
 }
 
 impl AuditRecord {
-    /// From the archive's row.
+    /// Decodes a record from its row in the archive.
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
         decode(bytes)
     }
 }
 
-/// The archive's key of a record: sorts by number.
+/// Returns the archive key of a record. Keys sort by number.
 pub fn archive_key(number: u64) -> Vec<u8> {
     [b"a/".as_slice(), &number.to_be_bytes()].concat()
 }
 
-/// The number of a record, if this is the archive's key of one.
+/// Extracts the record number from a key returned by `archive_key`. Returns None for other keys.
 pub fn number_of(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(b"a/")?.try_into().ok()?))
 }
 
 impl Kitchen {
-    /// Puts an entry that was asked for on record, under the next number, and lets the oldest record go.
-    pub(crate) fn audit(&mut self, entry: &Entry, asked: &Asked, reply: &Reply) {
-        let Some((action, object, detail)) = named(&entry.command) else { return };
+    /// Records a request under the next number. If there are then too many records, the oldest one is deleted.
+    pub(crate) fn audit(&mut self, entry: &Entry, asked: &AuditContext, reply: &Reply) {
+        let Some((action, object, detail)) = describe(&entry.command) else { return };
         let (outcome, refusal) = outcome(&entry.command, reply);
         let detail = if asked.change.is_empty() { detail } else { asked.change.clone() };
         let record = AuditRecord {
@@ -129,8 +128,8 @@ fn outcome(command: &Command, reply: &Reply) -> (AuditOutcome, String) {
     }
 }
 
-/// Action, object and detail of what can be asked for. None for what only the tenure says.
-fn named(command: &Command) -> Option<(&'static str, String, String)> {
+/// Returns the action, object and detail of a command, or None for a command that is not recorded.
+fn describe(command: &Command) -> Option<(&'static str, String, String)> {
     let plain = |action, object: String| Some((action, object, String::new()));
     match command {
         Command::PlaceOrder(new) => Some(("place_order", format!("orders/{}", new.id), items(&new.items))),
@@ -147,16 +146,16 @@ fn named(command: &Command) -> Option<(&'static str, String, String)> {
             let detail = if zone.is_empty() { String::new() } else { format!("zone {zone}") };
             Some((action, "kitchen".to_owned(), detail))
         }
-        Command::DirectDevice { device, directive, .. } => plain(word_of(*directive), format!("devices/{device}")),
+        Command::DirectDevice { device, directive, .. } => plain(action_for(*directive), format!("devices/{device}")),
         Command::DecideIncident { incident, decision, .. } => {
-            Some(("decide_incident", format!("incidents/{incident}"), decided(decision)))
+            Some(("decide_incident", format!("incidents/{incident}"), describe_decision(decision)))
         }
         Command::RemakePizza { pizza, .. } => plain("remake_pizza", format!("pizzas/{pizza}")),
         Command::AddToken { new, .. } => {
             Some(("add_token", format!("tokens/{}", new.id), format!("{}, {}", new.name, new.role)))
         }
         Command::RevokeToken { token, .. } => plain("revoke_token", format!("tokens/{token}")),
-        Command::NoteAct { act, .. } => Some(act_named(act)),
+        Command::NoteAct { act, .. } => Some(describe_act(act)),
         Command::NoteTokenUse { .. }
         | Command::TakeCharge { .. }
         | Command::RaiseRules { .. }
@@ -169,7 +168,7 @@ fn named(command: &Command) -> Option<(&'static str, String, String)> {
     }
 }
 
-fn act_named(act: &Act) -> (&'static str, String, String) {
+fn describe_act(act: &Act) -> (&'static str, String, String) {
     let cluster = || "cluster".to_owned();
     match act {
         Act::Transfer { to } => {
@@ -181,7 +180,7 @@ fn act_named(act: &Act) -> (&'static str, String, String) {
     }
 }
 
-fn word_of(directive: Directive) -> &'static str {
+fn action_for(directive: Directive) -> &'static str {
     match directive {
         Directive::Adopt => "adopt_device",
         Directive::Drain => "drain_device",
@@ -194,7 +193,7 @@ fn word_of(directive: Directive) -> &'static str {
     }
 }
 
-fn decided(decision: &Decision) -> String {
+fn describe_decision(decision: &Decision) -> String {
     match decision {
         Decision::PizzaGone => "pizza_gone".to_owned(),
         Decision::OnDevice { place } => format!("on_device {}, lane {}", place.device, place.lane),
@@ -207,7 +206,7 @@ fn decided(decision: &Decision) -> String {
     }
 }
 
-/// The pizzas of an order, as far as there is room.
+/// Lists the first recipes of an order, followed by the number of remaining ones.
 fn items(items: &[crate::RecipeId]) -> String {
     const SHOWN_MAX: usize = 8;
     let shown: Vec<&str> = items.iter().take(SHOWN_MAX).map(crate::RecipeId::as_str).collect();
@@ -222,15 +221,15 @@ mod tests {
     use super::*;
     use crate::rows::InMemory;
 
-    fn drain(kitchen: &mut Kitchen, asked: Option<Asked>) -> Vec<Row> {
+    fn drain(kitchen: &mut Kitchen, asked: Option<AuditContext>) -> Vec<Row> {
         let entry = Entry { at: 5, wall: 9, epoch: None, asked, command: Command::Drain { draining: true } };
         kitchen.apply(7, &entry, &InMemory::new()).archive
     }
 
     #[test]
-    fn the_oldest_record_goes_when_there_are_too_many() {
+    fn oldest_audit_record_is_deleted_when_limit_is_exceeded() {
         let mut kitchen = Kitchen::default();
-        let ann = || Some(Asked { actor: "ann".into(), ..Asked::default() });
+        let ann = || Some(AuditContext { actor: "ann".into(), ..AuditContext::default() });
         for (audited, gone) in [(0, None), (RECORDS_MAX - 1, None), (RECORDS_MAX, Some(1)), (RECORDS_MAX + 5, Some(6))]
         {
             kitchen.meta.audited = audited;
@@ -242,13 +241,13 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_asked_for_leaves_no_record() {
+    fn entry_without_api_request_is_not_audited() {
         let mut kitchen = Kitchen::default();
         assert!(drain(&mut kitchen, None).is_empty() && kitchen.meta.audited == 0);
     }
 
     #[test]
-    fn a_record_says_what_came_of_it() {
+    fn audit_record_contains_action_and_outcome() {
         let mut kitchen = Kitchen::default();
         let token = || "t1".parse().unwrap();
         let note = |refused: Option<&str>| {
@@ -269,10 +268,10 @@ mod tests {
             (note(Some("too slow")), "join_cluster cluster node 4 at k4:7300", AuditOutcome::Refused, "too slow"),
         ];
         for (n, (command, named, outcome, refusal)) in (1..).zip(cases) {
-            let asked = Some(Asked { actor: "ann".into(), reason: "smoke".into(), ..Asked::default() });
+            let asked = Some(AuditContext { actor: "ann".into(), reason: "smoke".into(), ..AuditContext::default() });
             let entry = Entry { at: 5, wall: 9, epoch: None, asked: asked.clone(), command };
             let applied = kitchen.apply(n, &entry, &InMemory::new());
-            let row = applied.archive.iter().find(|row| number_of(&row.key) == Some(n)).expect("a record");
+            let row = applied.archive.iter().find(|row| number_of(&row.key) == Some(n)).expect("it was recorded");
             let record = AuditRecord::read(row.value.as_ref().unwrap()).unwrap();
             let what = [&*record.action, &record.object, &record.detail].join(" ");
             assert_eq!((what.trim(), record.outcome, &*record.refusal), (named, outcome, refusal));

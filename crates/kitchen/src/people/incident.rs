@@ -1,4 +1,4 @@
-//! Questions that a person answers. Nothing else in the kitchen waits for the answer.
+//! Questions that only a person can answer. The kitchen continues its other work in the meantime.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,83 +7,61 @@ use crate::ids::{DeviceId, Epoch, Millis, OrderId, PizzaId};
 use crate::pizza::Place;
 use crate::report::Job;
 
-/// What is asked.
+/// A question for a person.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Question {
-    /// Where is this pizza? It is remade after a while all the same.
-    WhereIsPizza {
-        /// The pizza.
-        pizza: PizzaId,
-    },
-    /// Something lies on this lane and nobody knows what: is it cleared?
-    ClearLane {
-        /// The lane.
-        place: Place,
-    },
+    /// Where is this pizza? Without an answer in time, it is remade.
+    WhereIsPizza { pizza: PizzaId },
+    /// An unknown object is in this lane or on this shelf, or may be there. Has it been removed?
+    ClearLane { place: Place },
     /// A required verdict is missing: is the pizza good?
     JudgePizza {
-        /// The pizza.
         pizza: PizzaId,
-        /// Which step.
+        /// Inspection that gave no verdict.
         job: Job,
     },
     /// This item failed on different devices: try again, or give up?
     ItemFails {
-        /// The order.
         order: OrderId,
-        /// The pizza.
         pizza: PizzaId,
-        /// The recipe to blame.
+        /// ID of the recipe, which may be at fault.
         recipe: String,
     },
-    /// Two devices answer to one id: which one is switched off? The other one is restarted too: a life that another one followed stays
-    /// over, or a late message of it could end what runs.
-    TwinDevices {
-        /// The id.
-        device: DeviceId,
-    },
-    /// The device has seen a higher epoch than ours.
+    /// Two devices have the same ID: which one should be switched off? The other one must then be restarted, because the kitchen
+    /// may have recorded its boot ID as an earlier one. Earlier boot IDs stay invalid, because a late message with such an ID
+    /// could otherwise end attempts that are still running.
+    TwinDevices { device: DeviceId },
+    /// The device has seen a higher epoch than this kitchen's.
     ObeysAnotherController {
-        /// The device.
         device: DeviceId,
-        /// What it has seen.
+        /// Epoch that it has seen.
         seen: Epoch,
     },
     /// An emergency stop was pressed: is everything safe again?
     EmergencyStop {
-        /// The device that reported it.
+        /// Device that reported it.
         device: DeviceId,
-        /// The zone that is held since.
+        /// Zone that has been held since then.
         zone: String,
     },
-    /// A packed pizza was judged bad, or was replaced before it was packed: is it off the counter?
-    RemoveFromCounter {
-        /// The pizza.
-        pizza: PizzaId,
-    },
-    /// A robot and an oven disagree about a slot, which takes nothing until a person has looked. Since rules 3.
+    /// A packed pizza was judged bad, or it was packed although it had already been replaced: has it been removed from the
+    /// counter?
+    RemoveFromCounter { pizza: PizzaId },
+    /// A robot and an oven disagree about a slot. The slot is not used until a person has checked it. Since rules version 3.
     SlotDisputed {
-        /// The pizza that the robot was at work with.
+        /// Pizza that the robot was working on.
         pizza: PizzaId,
-        /// The robot.
         robot: DeviceId,
-        /// The slot.
         place: Place,
-        /// What the robot says.
         claim: Claim,
     },
-    /// A discarded pizza is still in an oven. A robot takes it out; a person does where none can. Since rules 3.
-    RemoveFromOven {
-        /// The pizza.
-        pizza: PizzaId,
-        /// The slot.
-        place: Place,
-    },
+    /// A discarded pizza is still in an oven. A person must take it out if no robot can. Since rules version 3.
+    RemoveFromOven { pizza: PizzaId, place: Place },
 }
 
 impl Question {
-    /// The question in words, with the decisions that answer it.
+    /// Returns the question as text, with the possible decisions.
     pub fn text(&self) -> String {
         match self {
             Self::WhereIsPizza { pizza } => {
@@ -136,57 +114,51 @@ impl Question {
     }
 }
 
-/// A person's word.
+/// A person's answer to a question.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "decision", rename_all = "snake_case")]
 pub enum Decision {
-    /// The pizza is gone: remake it.
+    /// The pizza is gone and must be remade.
     PizzaGone,
-    /// The pizza is here, and good.
-    OnDevice {
-        /// Where.
-        place: Place,
-    },
-    /// Nothing lies on the lane any more.
+    /// The pizza is in this place and can be used.
+    OnDevice { place: Place },
+    /// The lane is empty.
     LaneClear,
     /// The pizza is good.
     Good,
     /// The pizza is bad.
     Bad,
-    /// Try again.
+    /// Try the item again.
     Retry,
-    /// The order fails.
+    /// Give up: the order fails.
     GiveUp,
-    /// What was asked for is done.
+    /// The requested work is done.
     Resolved,
 }
 
-/// A question, open until it is decided.
+/// A question for a person, and its answer once there is one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Incident {
-    /// Its number: grows.
+    /// Consecutive number.
     pub id: u64,
-    /// What is asked.
     pub question: Question,
-    /// When it was raised, in kitchen time.
+    /// Kitchen time at which it was raised.
     pub raised_at: Millis,
-    /// When it was raised, for people.
+    /// Wall-clock time at which it was raised, for display.
     pub raised_wall: u64,
-    /// What happens without an answer, and when, in kitchen time.
+    /// Kitchen time at which it is closed if there is no answer. None if it stays open until a person answers.
     pub decides_itself_at: Option<Millis>,
-    /// The answer, once there is one.
     pub answer: Option<Answer>,
 }
 
-/// Who decided what, and why.
+/// Answer to an incident, with actor and reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {
-    /// The decision, or what made the question go away.
+    /// The decision, or the reason why none was needed.
     pub decision: String,
-    /// Who; empty when it answered itself.
+    /// Name of the person. Empty if the question was closed automatically.
     pub actor: String,
-    /// Why.
     pub reason: String,
-    /// When, in kitchen time.
+    /// Kitchen time of the answer.
     pub at: Millis,
 }

@@ -1,4 +1,4 @@
-//! Raising incidents, deciding them, and closing those whose question answered itself.
+//! Raises and decides incidents, and closes those that no longer need an answer.
 
 use crate::Kitchen;
 use crate::command::Reply;
@@ -10,7 +10,7 @@ use crate::pizza::{Place, Spoiled};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
 
-/// How many decided incidents stay in the state.
+/// Maximum number of closed incidents that are kept in the state.
 const DECIDED_MAX: usize = 200;
 
 impl Kitchen {
@@ -30,14 +30,14 @@ impl Kitchen {
         id
     }
 
-    /// Raises a question unless it is open already.
+    /// Raises an incident, unless there is already an open one with the same question.
     pub(crate) fn raise_once(&mut self, question: Question) {
         if !self.incidents.open().any(|i| i.question == question) {
             self.raise_incident(question, None);
         }
     }
 
-    /// Something lies on a lane: a person clears it, and nothing is put there meanwhile.
+    /// Asks a person to clear a lane. The lane is not used until it has been cleared.
     pub(crate) fn ask_to_clear(&mut self, place: Place) {
         let incident = self.raise_incident(Question::ClearLane { place: place.clone() }, None);
         if let Some(lane) = self.devices.lane_mut(&place) {
@@ -45,13 +45,13 @@ impl Kitchen {
         }
     }
 
-    /// Unblocks the lanes of a device that its own report has settled.
+    /// Unblocks lanes if the device's report shows that no person needs to clear them any more.
     pub(crate) fn close_cleared_lanes(&mut self, id: &DeviceId) {
         let Some(device) = self.devices.get(id) else { return };
         let cleared: Vec<(u8, u64)> = device
             .lanes
             .iter()
-            .filter_map(|(n, l)| Some((*n, l.blocked.filter(|incident| self.needs_nobody(*incident, l.content))?)))
+            .filter_map(|(n, l)| Some((*n, l.blocked.filter(|incident| self.needs_no_person(*incident, l.content))?)))
             .collect();
         for (lane, incident) in cleared {
             self.unblock(&Place { device: id.clone(), lane });
@@ -97,7 +97,7 @@ impl Kitchen {
         }
     }
 
-    /// A person's word, on record with actor and reason.
+    /// Applies a person's decision, and records it with the actor and the reason.
     pub(crate) fn decide_incident(
         &mut self,
         id: u64,
@@ -111,13 +111,13 @@ impl Kitchen {
         };
         self.check_decision(&question, decision)?;
         let cut = |text: &str| text.chars().take(200).collect::<String>();
-        // On record first: what follows from it may close questions about the same pizza.
+        // Close the incident first, because the consequences may close all incidents about the same pizza.
         self.close_incident(id, &format!("{decision:?}"), &cut(actor), &cut(reason));
         self.follow_decision(&question, decision);
         Ok(Reply::Done)
     }
 
-    /// Whether a decision answers a question, as things are.
+    /// Rejects a decision that does not fit the question or the current state.
     fn check_decision(&self, question: &Question, decision: &Decision) -> Result<(), Refusal> {
         match (question, decision) {
             (Question::WhereIsPizza { .. }, Decision::OnDevice { place }) => {
@@ -172,17 +172,17 @@ impl Kitchen {
             (Question::EmergencyStop { zone, .. }, Decision::Resolved) => {
                 self.meta.held_zones.remove(zone);
             }
-            // Checked before: nothing follows from the others.
+            // The other decisions that `check_decision` accepts have no consequences.
             _ => {}
         }
     }
 
-    /// The pizza is there. A robot that knows of it goes on with it; in an oven that does not bake it, and on a robot that
-    /// does not know what it holds, it is of no use.
+    /// Continues with a pizza that a person has found, if a robot reports that it holds the pizza. Otherwise, the pizza is
+    /// remade, because it is in an oven that is not baking it or in a robot that does not recognize it.
     fn person_found(&mut self, pizza: PizzaId, place: &Place) {
         let oven = self.devices.get(&place.device).is_some_and(|d| d.facts.can(crate::Action::Bake));
         if !oven && self.holds(place, pizza) {
-            self.found(pizza, place.clone());
+            self.resume_found_pizza(pizza, place.clone());
         }
         if self.pizzas.get(&pizza).is_some_and(|p| p.state == crate::PizzaState::Uncertain) {
             self.discard(pizza, if oven { Spoiled::BakeFailed } else { Spoiled::Lost }, true);
@@ -213,8 +213,8 @@ impl Kitchen {
         self.end_order(order, OrderStatus::Failed, Some("it fails on different devices".to_owned()));
     }
 
-    /// A question that nobody answered in time answers itself the safe way.
-    pub(crate) fn answer_by_itself(&mut self, id: u64) {
+    /// Closes an incident that was not decided in time. If the question was where a pizza is, the pizza is remade.
+    pub(crate) fn close_unanswered(&mut self, id: u64) {
         let Some(question) = self.incidents.get(&id).map(|i| i.question.clone()) else { return };
         self.close_incident(id, "nobody answered in time", "", "");
         if let Question::WhereIsPizza { pizza } = question {

@@ -1,4 +1,4 @@
-//! People: questions that only they can answer, who may use the API, and the record of what they did.
+//! People: questions for them (incidents), their access to the API, and the audit log of their actions.
 
 pub mod access;
 pub mod audit;
@@ -11,7 +11,7 @@ use crate::table::{Table, owns_rows};
 use access::Token;
 use incident::Incident;
 
-/// Questions to people: the open ones, and the last that were answered.
+/// Questions for people: all open ones, and the most recently closed ones.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Incidents {
     rows: Table<u64, Incident>,
@@ -20,12 +20,12 @@ pub(crate) struct Incidents {
 owns_rows!(Incidents, u64, Incident);
 
 impl Incidents {
-    /// Incidents without an answer.
+    /// Returns the incidents without an answer.
     pub(crate) fn open(&self) -> impl Iterator<Item = &Incident> {
         self.rows.values().filter(|incident| incident.answer.is_none())
     }
 
-    /// Removes all, before the kitchen goes on from a backup.
+    /// Removes all incidents, because the kitchen is being restored from a backup.
     pub(crate) fn clear(&mut self) {
         self.rows.clear();
     }
@@ -43,7 +43,7 @@ impl Incidents {
     }
 }
 
-/// Tokens for the API.
+/// API tokens.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Tokens {
     rows: Table<TokenId, Token>,

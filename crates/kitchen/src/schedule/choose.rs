@@ -1,9 +1,10 @@
-//! Which pizza is begun next, and when: the one that leaves ovens and robots the least idle, just in time.
+//! Chooses the next pizza to start: the one that keeps the ovens and robots busiest.
 //!
-//! A pizza may be overtaken by one of the same priority that is promised a little later (`overtake_ms`), and by no other, so that nobody
-//! waits for ever. Among those the costs decide, in weighted milliseconds: a slot that stands empty, a pizza that waits in the oven for its
-//! robot, and pieces of a robot's time that are too short for anything. The weights were found by search over the reference set
-//! (docs/SCHEDULING.md); twice as much or half as much of each makes little difference.
+//! A pizza can be overtaken only by pizzas of the same priority whose promised time is at most `overtake_ms` later, so that no
+//! pizza waits forever. Among these candidates, the one with the lowest cost is chosen. Costs are weighted milliseconds: the time
+//! for which slots are empty, the time for which baked pizzas wait for a robot, and gaps in a robot's schedule that are too short
+//! to use. The weights were found by a search over the reference set (docs/plan/scheduling.md). Doubling or halving one of them
+//! makes little difference.
 
 use crate::ids::{DeviceId, Millis};
 use crate::pizza::Pizza;
@@ -12,34 +13,36 @@ use crate::{Action, Kitchen};
 
 use super::plan::{Passage, Plan};
 
-/// A slot stands empty.
+/// Weight of the time for which a slot is empty.
 const IDLE: u64 = 24;
-/// A pizza waits in its slot for the robot.
+/// Weight of the time for which a baked pizza waits in its slot for a robot.
 const WAIT: u64 = 36;
-/// A piece of a robot's time is of no use.
+/// Weight of gaps in a robot's schedule that are too short to use.
 const SCRAP: u64 = 10;
-/// A robot before the oven waits until it may begin.
+/// Weight of the time for which a before-oven robot waits before it starts the pizza.
 const EARLY: u64 = 8;
-/// Less urgent by so much.
+/// Divisor for the slack that a pizza has beyond that of the most urgent one. The quotient is added to its cost.
 const SLACK_SHARE: u64 = 12;
-/// The items of an order that is begun go before those of others, at this price.
+/// Cost of starting a new order, so that the remaining items of orders in progress are preferred.
 pub(super) const TOGETHER: u64 = 10_000 * IDLE;
 
-/// What a passage costs, in weighted milliseconds, for a pizza that would be begun so much later, and is less urgent by so much.
+/// Returns the cost of a passage in weighted milliseconds. `begun_in` is the time until the pizza would be started. `slack_ms` is
+/// its slack beyond that of the most urgent pizza.
 pub(super) fn cost(passage: &Passage, begun_in: Millis, slack_ms: Millis) -> u64 {
     let wait_ms = passage.out_at.saturating_sub(passage.bake_end) + passage.held_ms;
     IDLE * passage.idle_ms + WAIT * wait_ms + SCRAP * passage.scraps_ms + EARLY * begun_in + slack_ms / SLACK_SHARE
 }
 
 impl Kitchen {
-    /// The shortest time for which any of these pizzas takes an after-oven robot: what is shorter is of no use.
+    /// Returns the shortest time for which any of these pizzas occupies an after-oven robot. Gaps shorter than this can't be
+    /// used.
     pub(super) fn shortest_exit<'a>(&self, plan: &Plan<'_>, pizzas: impl Iterator<Item = &'a Pizza>) -> Millis {
         let Some(robot) = plan.robots.first() else { return 0 };
         let exits = pizzas.filter_map(|p| self.recipes.get(&p.recipe)).map(|r| robot.exit_ms(r));
         exits.min().unwrap_or(0)
     }
 
-    /// How long a robot is expected to prepare by this recipe: on average, and in nine of ten cases.
+    /// Returns the expected preparation time on this robot: the mean and the 90th percentile.
     pub(super) fn prep_ms(&self, recipe: &Recipe, robot: &DeviceId) -> (Millis, Millis) {
         let pace = self.pace(robot, Action::Prep, &recipe.id);
         (pace.mean_ms(recipe.prep_ms), pace.p90_ms(recipe.prep_ms))

@@ -1,4 +1,4 @@
-//! The exit before the entry: which after-oven robot takes a pizza out, reserved before the pizza goes in.
+//! Exits: before a pizza goes into an oven, an after-oven robot is reserved to take it out.
 
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::pizza::{Exit, Pizza, PizzaState};
@@ -7,18 +7,20 @@ use crate::{Action, Device, Kitchen};
 
 use super::plan::{Passage, Plan, planned_wait};
 
-/// A pizza that is in an oven, or will be: from when and until when it can be taken out, and how long that takes its robot.
+/// A pizza that is in an oven or about to be loaded. A robot must take it out between `from` and `until`, and is then busy for
+/// `span`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Inside {
+struct OvenStay {
     until: Millis,
     from: Millis,
     span: Millis,
-    /// How long it takes to take it out and put it onto a shelf.
+    /// Time to take it out and put it on a shelf.
     put_down: Millis,
 }
 
 impl Kitchen {
-    /// A pizza whose robot can't come any more gets another exit; without one it is not loaded, or waits for whoever is free.
+    /// Replaces exits whose robot is no longer available. If no other robot is found, the pizza is not loaded. If it is already
+    /// in the oven, the next free robot takes it out.
     pub(super) fn renew_exits(&mut self) {
         for id in &self.ids_in(&[PizzaState::Loading, PizzaState::Baking, PizzaState::Baked]) {
             let Some(pizza) = self.pizzas.get(id) else { continue };
@@ -29,12 +31,13 @@ impl Kitchen {
             }
             let exit = self.rescue(pizza);
             if pizza.exit.is_some() || exit.is_some() {
-                self.pizzas.get_mut(id).expect("it was there a line ago").exit = exit;
+                self.pizzas.get_mut(id).expect("it was looked up above").exit = exit;
             }
         }
     }
 
-    /// Another exit for a pizza that lost its own. One that is not in the oven yet must fit into its window.
+    /// Finds a new exit for a pizza whose robot is no longer available. If the pizza is not in the oven yet, the new exit must
+    /// begin in the first half of its window.
     fn rescue(&self, pizza: &Pizza) -> Option<Exit> {
         let recipe = self.recipes.get(&pizza.recipe)?;
         let bake_end = pizza.bake_end.unwrap_or(self.meta.now);
@@ -49,7 +52,8 @@ impl Kitchen {
         may_wait.then(|| Exit { device: plan.robots[robot].id.clone(), from, until })
     }
 
-    /// The robot that really takes the pizza out is the one that is taken.
+    /// Updates the pizza's exit to the robot that is now taking the pizza out. This can be a different robot than the reserved
+    /// one.
     pub(super) fn take_exit(&mut self, id: PizzaId, device: &DeviceId, recipe: &Recipe) {
         let from = self.meta.now;
         let finish_ms = self.pace(device, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
@@ -59,8 +63,8 @@ impl Kitchen {
         }
     }
 
-    /// A robot that takes pizzas out and finishes them, and that is expected to do so in a while. One that said no again after
-    /// its rest is not: what it was reserved for would wait in the oven until it burns.
+    /// Returns true if the robot can unload and finish pizzas and is expected to do so. A robot that keeps refusing tasks does
+    /// not qualify, because a pizza that depends on it could burn in the oven.
     pub(crate) fn may_take_exits(&self, device: &Device) -> bool {
         device.is_up()
             && !device.keeps_refusing()
@@ -69,45 +73,47 @@ impl Kitchen {
             && !self.zone_held(&device.facts.zone)
     }
 
-    /// By how much something in the ovens, or this pizza, would leave too late if any one after-oven robot were lost; 0 if nothing would.
+    /// Checks whether the ovens, with this pizza added, could still be emptied in time if any one after-oven robot were lost.
+    /// Returns the longest delay of a pizza, or 0 if all pizzas could be taken out in time.
     ///
-    /// Where no second one is up there is nothing to ask: orders always go on, and the kitchen's status says so.
-    pub(super) fn late_after_a_loss(&self, plan: &Plan<'_>, recipe: &Recipe, passage: &Passage) -> Millis {
+    /// If only one robot is up, the result is also 0: the kitchen continues to cook, and its status shows the risk.
+    pub(super) fn delay_after_loss(&self, plan: &Plan<'_>, recipe: &Recipe, passage: &Passage) -> Millis {
         if self.settings().n_minus_one == NMinusOne::Off || plan.robots.len() < 2 {
             return 0;
         }
         let robot = &plan.robots[passage.robot];
-        let mut inside = self.inside_ovens();
+        let mut inside = self.oven_stays();
         let (from, span) = (passage.bake_end, robot.exit_ms(recipe));
         let until = from + last_call(recipe);
-        inside.push(Inside { until, from, span, put_down: 2 * recipe.transfer_ms });
+        inside.push(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms });
         inside.sort_unstable();
         self.shorten_by_shelf(&mut inside);
-        let at_work: Vec<Millis> = plan.robots.iter().map(|r| self.free_of_present_work(r.id)).collect();
-        (0..at_work.len()).map(|lost| latest_leaves(&inside, &at_work, lost, until)).max().unwrap_or(0)
+        let at_work: Vec<Millis> = plan.robots.iter().map(|r| self.free_after_current_work(r.id)).collect();
+        (0..at_work.len()).map(|lost| longest_delay(&inside, &at_work, lost, until)).max().unwrap_or(0)
     }
 
-    /// With a shelf in reckoning, the first to leave are only put down there.
-    fn shorten_by_shelf(&self, inside: &mut [Inside]) {
+    /// Under the `shelf` policy, assumes that the most urgent pizzas are put on the free shelf slots, which is quicker than
+    /// finishing them.
+    fn shorten_by_shelf(&self, inside: &mut [OvenStay]) {
         if self.settings().n_minus_one == NMinusOne::Shelf {
             let slots = self.free_shelf_slots().len();
             inside.iter_mut().take(slots).for_each(|pizza| pizza.span = pizza.put_down);
         }
     }
 
-    fn inside_ovens(&self) -> Vec<Inside> {
+    fn oven_stays(&self) -> Vec<OvenStay> {
         let inside = |p: &Pizza| {
             let waits = matches!(p.state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
             let recipe = self.recipes.get(&p.recipe).filter(|_| waits)?;
             let (from, exit) = (p.bake_end?.max(self.meta.now), p.exit.as_ref()?);
             let (until, span) = (p.bake_end? + last_call(recipe), exit.until - exit.from);
-            Some(Inside { until, from, span, put_down: 2 * recipe.transfer_ms })
+            Some(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms })
         };
         self.active_pizzas().filter_map(inside).collect()
     }
 
-    /// When a robot is done with what it holds or is taking out.
-    fn free_of_present_work(&self, id: &DeviceId) -> Millis {
+    /// Returns the time at which a robot will be done with the pizza that it is holding or taking out.
+    fn free_after_current_work(&self, id: &DeviceId) -> Millis {
         let at = |p: &Pizza| {
             let place = p.place().filter(|place| place.device == *id);
             match p.state {
@@ -125,17 +131,19 @@ impl Kitchen {
     }
 }
 
-/// How long after its bake a pizza must be taken out by plan, if a robot was lost meanwhile: a part of the window is for noticing that.
+/// Returns how long a pizza may stay in the oven after its bake if a robot is lost. The rest of the window is reserved for
+/// detecting the loss.
 fn last_call(recipe: &Recipe) -> Millis {
     recipe.window_ms - planned_wait(recipe)
 }
 
-/// By how much something would be late if the robots that remain took everything out, the first to burn first.
-/// What must leave before the new one (`since`) is none of its doing, and is not asked.
-fn latest_leaves(inside: &[Inside], free_at: &[Millis], lost: usize, since: Millis) -> Millis {
+/// Returns the longest delay of a pizza if the remaining robots emptied the ovens, starting with the pizza that would burn first.
+/// `since` is the deadline of the new pizza. Pizzas with an earlier deadline are ignored, because the new pizza does not delay
+/// them.
+fn longest_delay(inside: &[OvenStay], free_at: &[Millis], lost: usize, since: Millis) -> Millis {
     let mut free_at = free_at.to_vec();
     free_at.swap_remove(lost);
-    let late = |pizza: &Inside| {
+    let late = |pizza: &OvenStay| {
         let robot = free_at.iter_mut().min().expect("there are at least two robots");
         let out_at = (*robot).max(pizza.from);
         *robot = out_at + pizza.span;

@@ -1,25 +1,26 @@
-//! Why: what a device waits for, and what a pizza waits for, answered from the state and by the same plan that decides.
+//! Explains what a device or a pizza is waiting for. The explanations are based on the state and on the same plan that the
+//! scheduler uses.
 
 use crate::ids::{DeviceId, Millis};
 use crate::order::Waiting;
 use crate::pizza::{Pizza, PizzaState, Place};
 use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId};
 
-use super::plan::Wish;
+use super::plan::PassageRequest;
 
-/// Why something is as it is.
+/// The reason for the current state of a device or a pizza.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Why {
-    /// One word for programs.
+pub struct Explanation {
+    /// Machine-readable code, such as `queued`.
     pub reason: &'static str,
-    /// A sentence for people.
+    /// Human-readable sentence.
     pub text: String,
-    /// In how many milliseconds this is expected to change, where the plan says.
+    /// Expected time until this changes, in milliseconds, if known.
     pub changes_in_ms: Option<Millis>,
 }
 
-fn why(reason: &'static str, text: String, changes_in_ms: Option<Millis>) -> Why {
-    Why { reason, text, changes_in_ms }
+fn why(reason: &'static str, text: String, changes_in_ms: Option<Millis>) -> Explanation {
+    Explanation { reason, text, changes_in_ms }
 }
 
 fn seconds(ms: Millis) -> String {
@@ -27,17 +28,18 @@ fn seconds(ms: Millis) -> String {
 }
 
 impl Kitchen {
-    /// Why a device does what it does, or nothing: a word for each of its lanes that is at work, or one for the device.
-    pub fn explain_device(&self, id: &DeviceId) -> Option<Vec<Why>> {
+    /// Returns one explanation for each attempt that the device is working on, or a single explanation if it is idle.
+    pub fn explain_device(&self, id: &DeviceId) -> Option<Vec<Explanation>> {
         let device = self.devices.get(id)?;
-        let at_work: Vec<Why> = self.attempts.values().filter(|a| a.device == *id).map(|a| self.at_work(a)).collect();
+        let at_work: Vec<Explanation> =
+            self.attempts.values().filter(|a| a.device == *id).map(|a| self.at_work(a)).collect();
         if !at_work.is_empty() {
             return Some(at_work);
         }
         Some(vec![self.idle(device)])
     }
 
-    fn at_work(&self, attempt: &Attempt) -> Why {
+    fn at_work(&self, attempt: &Attempt) -> Explanation {
         let now = self.meta.now;
         let (id, ms) = (attempt.id, attempt.typ_ms);
         match (attempt.state, attempt.started_at) {
@@ -57,10 +59,10 @@ impl Kitchen {
         }
     }
 
-    fn idle(&self, device: &Device) -> Why {
+    fn idle(&self, device: &Device) -> Explanation {
         let now = self.meta.now;
         if self.zone_held(&device.facts.zone) {
-            // The empty name is the whole kitchen.
+            // The empty name stands for the whole kitchen.
             let all = self.zone_held("");
             let who = if all { "the whole kitchen".to_owned() } else { format!("its zone {:?}", device.facts.zone) };
             return why("held", format!("{who} stands still"), None);
@@ -86,8 +88,8 @@ impl Kitchen {
         }
     }
 
-    fn idle_before(&self, id: &DeviceId) -> Why {
-        let waiting = self.looked_at();
+    fn idle_before(&self, id: &DeviceId) -> Explanation {
+        let waiting = self.prep_candidates();
         if waiting.is_empty() {
             return why("nothing-waits", "no pizza waits to be begun".to_owned(), None);
         }
@@ -114,7 +116,7 @@ impl Kitchen {
         }
     }
 
-    fn idle_oven(&self) -> Why {
+    fn idle_oven(&self) -> Explanation {
         let ready = self.ids_in(&[PizzaState::Prepped]);
         if let Some(pizza) = ready.first().and_then(|id| self.pizzas.get(id)) {
             return self.explain(pizza);
@@ -131,7 +133,7 @@ impl Kitchen {
         }
     }
 
-    fn idle_after(&self, id: &DeviceId) -> Why {
+    fn idle_after(&self, id: &DeviceId) -> Explanation {
         let next =
             self.active_pizzas().filter_map(|p| Some((p.exit.as_ref().filter(|e| e.device == *id)?.from, p.id))).min();
         match next {
@@ -143,12 +145,12 @@ impl Kitchen {
         }
     }
 
-    /// Why a pizza is where it is, and what it waits for.
-    pub fn explain_pizza(&self, id: PizzaId) -> Option<Why> {
+    /// Explains the state of a pizza and what it is waiting for.
+    pub fn explain_pizza(&self, id: PizzaId) -> Option<Explanation> {
         self.pizzas.get(&id).map(|pizza| self.explain(pizza))
     }
 
-    fn explain(&self, pizza: &Pizza) -> Why {
+    fn explain(&self, pizza: &Pizza) -> Explanation {
         let now = self.meta.now;
         let id = pizza.id;
         if let Some(incident) = pizza.parked.or(pizza.incident) {
@@ -191,8 +193,8 @@ impl Kitchen {
         }
     }
 
-    /// An order of the backend needs more than its turn.
-    fn why_not_begun(&self, pizza: &Pizza) -> Option<Why> {
+    /// Returns the reason why a pizza can't be started yet if its order came from the backend.
+    fn why_not_begun(&self, pizza: &Pizza) -> Option<Explanation> {
         let order = self.orders.get(&pizza.order)?;
         let id = pizza.id;
         if !self.lease_allows(id) {
@@ -208,14 +210,14 @@ impl Kitchen {
         }
     }
 
-    fn why_not_loaded(&self, pizza: &Pizza) -> Why {
+    fn why_not_loaded(&self, pizza: &Pizza) -> Explanation {
         let id = pizza.id;
         let plan = self.plan();
         let Some(recipe) = self.recipes.get(&pizza.recipe) else {
             return why("no-recipe", format!("{id} has no recipe any more"), None);
         };
-        let wish = Wish { recipe, ready_at: plan.now, load_ms: self.load_ms(pizza, recipe) };
-        let passage = plan.next_slot().and_then(|slot| plan.passage(wish, slot, 0));
+        let request = PassageRequest { recipe, ready_at: plan.now, load_ms: self.load_ms(pizza, recipe) };
+        let passage = plan.next_slot().and_then(|slot| plan.passage(request, slot, 0));
         let Some(passage) = passage else {
             return why("no-exit", format!("{id} waits: no oven or no robot after the ovens can work"), None);
         };
@@ -227,7 +229,7 @@ impl Kitchen {
         if left > 0 {
             return why("slots-taken", format!("{id} waits for an oven slot"), Some(left));
         }
-        let late_ms = self.late_after_a_loss(&plan, recipe, &passage);
+        let late_ms = self.delay_after_loss(&plan, recipe, &passage);
         if late_ms > 0 {
             let text = format!("{id} waits: with it, something would burn if a robot after the ovens were lost (n-1)");
             return why("n-1", text, Some(late_ms));

@@ -1,7 +1,8 @@
-//! Quotes: when an order would be ready, by the plan, without changing anything.
+//! Quotes: the expected time until a new order is ready. Quotes do not change the state.
 //!
-//! What is under way and what waits ahead is put through the plan pizza by pizza, and the order behind it: once with devices as fast as on
-//! average, once as slow as in one case of ten. What waits far ahead counts by its work alone.
+//! The forecast schedules one pizza after another: those in progress, those ahead in the queue, and then those of the new order.
+//! It does so twice: with the mean times of all devices, and with the 90th percentile of their times. For pizzas far ahead in the
+//! queue, it uses only the total work.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -12,24 +13,24 @@ use crate::recipe::Recipe;
 use crate::{Action, Kitchen, PizzaId};
 
 use super::QueueKey;
-use super::plan::{Pacing, Plan, Wish};
+use super::plan::{Pacing, PassageRequest, Plan};
 
-/// So many pizzas ahead are planned one by one.
+/// Number of pizzas immediately ahead of the order that are scheduled individually.
 const PLANNED_AHEAD: usize = 400;
 
-/// When an order would be ready, from now on.
+/// Expected time until an order is ready, from now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quote {
-    /// In half of the cases by then.
+    /// Median.
     pub p50_ms: Millis,
-    /// In 95 of 100 cases by then.
+    /// 95th percentile.
     pub p95_ms: Millis,
-    /// How many pizzas go first.
+    /// Number of waiting pizzas that are ahead of the order.
     pub pizzas_ahead: usize,
 }
 
 impl Kitchen {
-    /// When an order of these pizzas would be ready. None while a stage has no executor, or for recipes that are not on the menu.
+    /// Returns a quote for an order with these items, or None if a stage has no working device or a recipe is not on the menu.
     pub fn quote(&self, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
         let recipes: Vec<&Recipe> = items.iter().map(|id| self.recipes.get(id)).collect::<Option<_>>()?;
         let promised_at = self.meta.now + promise_ms.unwrap_or(self.settings().promise_ms);
@@ -42,7 +43,7 @@ impl Kitchen {
         Some(Quote { p50_ms, p95_ms, pizzas_ahead: ahead.len() })
     }
 
-    /// All that wait, the most urgent first, whatever they wait for.
+    /// Returns all waiting pizzas, most urgent first, including those that the backend has not cleared yet.
     fn waiting_keys(&self) -> BTreeSet<QueueKey> {
         self.pizzas
             .queue()
@@ -58,20 +59,21 @@ impl Kitchen {
         if line.plan.slots.is_empty() || line.plan.robots.is_empty() {
             return None;
         }
-        line.meet_robots();
+        line.add_prep_robots();
         let (far, near) = ahead.split_at(ahead.len().saturating_sub(PLANNED_AHEAD));
-        line.wait_for_work_of(far);
+        line.delay_by_work_of(far);
         for pizza in near {
             line.cook(self.recipes.get(&pizza.recipe)?)?;
         }
         own.iter().map(|recipe| line.cook(recipe)).try_fold(0, |latest, ready| Some(latest.max(ready?)))
     }
 
-    /// How long from now until so many more pizzas are done, by the rate that the line can keep up: quick to reckon, however much is open.
+    /// Returns the time until all open pizzas and these items are done, at the steady rate of the line. The cost of this function
+    /// does not depend on the number of open pizzas.
     pub(crate) fn ready_by_rate(&self, items: &[RecipeId]) -> Option<Millis> {
         let recipe_of = |pizza| self.recipes.get(&self.pizzas.get(&pizza)?.recipe);
-        let mut mix = self.pizzas.queue().first_work(recipe_of);
-        mix.add(self.pizzas.unannounced().first_work(recipe_of));
+        let mut mix = self.pizzas.queue().most_urgent_work(recipe_of);
+        mix.add(self.pizzas.unannounced().most_urgent_work(recipe_of));
         mix.extend(items.iter().filter_map(|id| self.recipes.get(id)));
         let (rate, longest) = (steady_rate(&mix, self.line())?, mix.longest_ms()?);
         let pizzas = u64::from(self.meta.open_pizzas) + items.len() as u64;
@@ -79,24 +81,24 @@ impl Kitchen {
     }
 }
 
-/// Where a pizza of a new order would stand in the queue.
+/// Returns the position that a pizza of a new order would have in the queue.
 fn key(priority: i8, promised_at: Millis, recipe: &Recipe) -> QueueKey {
     let last = PizzaId { order: u64::MAX, item: 0, generation: 0 };
     (-i16::from(priority), promised_at as i64 - recipe.work_ms() as i64, last)
 }
 
-/// The line, as it would go on.
+/// A simulation of the kitchen's devices, starting now.
 struct Forecast<'k> {
     kitchen: &'k Kitchen,
     pacing: Pacing,
     plan: Plan<'k>,
-    /// When each before-oven robot is free, the earliest first.
+    /// Times at which the before-oven robots become free, earliest first.
     robots: VecDeque<Millis>,
 }
 
 impl Forecast<'_> {
-    /// Before-oven robots with what they hold: that goes into the ovens first.
-    fn meet_robots(&mut self) {
+    /// Adds the before-oven robots. The pizzas that they hold go into the ovens first.
+    fn add_prep_robots(&mut self) {
         let kitchen = self.kitchen;
         let mut held: Vec<(Millis, &Recipe)> = Vec::new();
         let mut loading = 0;
@@ -124,10 +126,11 @@ impl Forecast<'_> {
         self.pacing.of(all).mean_ms(recipe.prep_ms)
     }
 
-    /// A pizza that is ready goes through oven and exit; its robot is free once it is loaded.
+    /// Plans the path of a prepared pizza through an oven and its exit, and returns the time at which the pizza is done. Its
+    /// before-oven robot becomes free after the load.
     fn pass(&mut self, recipe: &Recipe, ready_at: Millis) -> Option<Millis> {
         let slot = self.plan.next_slot()?;
-        let passage = self.plan.passage(Wish { recipe, ready_at, load_ms: recipe.transfer_ms }, slot, 0)?;
+        let passage = self.plan.passage(PassageRequest { recipe, ready_at, load_ms: recipe.transfer_ms }, slot, 0)?;
         self.plan.book(slot, recipe, &passage);
         let free_at = passage.load_at + recipe.transfer_ms;
         let at = self.robots.partition_point(|r| *r <= free_at);
@@ -140,8 +143,8 @@ impl Forecast<'_> {
         self.pass(recipe, begun_at + self.prep_ms(recipe))
     }
 
-    /// Nothing is free before this work is done.
-    fn wait_for_work_of(&mut self, far: &[&Pizza]) {
+    /// Delays all robots and slots by the time that it takes to make these pizzas.
+    fn delay_by_work_of(&mut self, far: &[&Pizza]) {
         let mix: Mix = far.iter().filter_map(|p| self.kitchen.recipes.get(&p.recipe)).collect();
         let Some(rate) = steady_rate(&mix, self.kitchen.line()) else { return };
         let span = mix.pizzas() * 3_600_000_000 / rate.milli_per_hour;

@@ -1,15 +1,16 @@
-//! The physical limit: how fast any schedule could be, so that ours can be measured against it.
+//! The theoretical limit: the best result that any schedule could achieve. The kitchen's results are compared with it.
 //!
-//! The bound for a hybrid flow shop: for each stage k with m_k executors, the sum of the m_k smallest heads (work before the stage),
-//! all occupancy of the stage with its transfers, and the m_k smallest tails (work after it), over m_k; and the longest single
-//! job. (Santos, Hunsucker and Deal, "Global lower bounds for flow shops with multiple processors", EJOR 80, 1995.)
+//! The lower bound is that of a hybrid flow shop. For each stage k with m_k executors, add the m_k smallest heads (work before
+//! the stage), the whole occupancy of the stage with its transfers, and the m_k smallest tails (work after it). Divide the sum by
+//! m_k. The bound is the largest of these values and the longest single job. (Santos, Hunsucker and Deal, "Global lower bounds
+//! for flow shops with multiple processors", EJOR 80, 1995.)
 
 use crate::{Kitchen, Millis, PizzaState, Recipe};
 
-/// So many of the pizzas that wait stand for all of them.
+/// Number of waiting pizzas used as a sample of the whole queue.
 const MIX_MAX: usize = 64;
 
-/// How many executors each stage has.
+/// Number of executors at each stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Line {
     /// Before-oven robots.
@@ -20,7 +21,7 @@ pub struct Line {
     pub after: u32,
 }
 
-/// Which stage bounds the line.
+/// The stage that limits the line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bottleneck {
     /// Before-oven robots.
@@ -34,7 +35,7 @@ pub enum Bottleneck {
 }
 
 impl Bottleneck {
-    /// One word for people.
+    /// Returns the display name.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Prep => "prep",
@@ -45,18 +46,18 @@ impl Bottleneck {
     }
 }
 
-/// What a line can make in the long run.
+/// The rate that a line can sustain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SteadyRate {
-    /// Thousandths of a pizza in an hour: no schedule keeps up more for long.
+    /// Highest rate that any schedule can sustain, in thousandths of a pizza per hour.
     pub milli_per_hour: u64,
-    /// The stage that bounds it.
+    /// Stage that limits the rate.
     pub bottleneck: Bottleneck,
-    /// One more executor at that stage gives so many thousandths more.
+    /// Increase in the rate if that stage had one more executor, in thousandths.
     pub gain_permille: u64,
 }
 
-/// How much work some pizzas are for each stage.
+/// Total work for a group of pizzas, at each stage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Mix {
     pizzas: u64,
@@ -67,12 +68,12 @@ pub struct Mix {
 }
 
 impl Mix {
-    /// How many they are.
+    /// Returns the number of pizzas.
     pub fn pizzas(&self) -> u64 {
         self.pizzas
     }
 
-    /// These and others together.
+    /// Adds the pizzas from another mix.
     pub fn add(&mut self, others: Self) {
         self.pizzas += others.pizzas;
         self.prep_ms += others.prep_ms;
@@ -81,7 +82,7 @@ impl Mix {
         self.longest_ms = self.longest_ms.max(others.longest_ms);
     }
 
-    /// The work of the longest of them; None if there are none.
+    /// Returns the total time for the pizza that takes the longest, or None if there are no pizzas.
     pub fn longest_ms(&self) -> Option<Millis> {
         (self.pizzas > 0).then_some(self.longest_ms)
     }
@@ -115,8 +116,8 @@ impl<'r> FromIterator<&'r Recipe> for Mix {
     }
 }
 
-/// The steady rate X* of a mix of pizzas: the smallest of executors over mean occupancy, over all stages. None for no pizzas, or a line
-/// that lacks a stage.
+/// Returns the steady rate X* of a mix of pizzas: the smallest ratio of executors to mean occupancy over all stages. Returns None
+/// if there are no pizzas or if a stage has no executors.
 pub fn steady_rate(mix: &Mix, line: Line) -> Option<SteadyRate> {
     let rate = |line: Line| {
         let of = |(m, work, stage): (u32, Millis, Bottleneck)| {
@@ -138,7 +139,8 @@ pub fn steady_rate(mix: &Mix, line: Line) -> Option<SteadyRate> {
 /// Head, occupancy and tail of a pizza at one stage.
 type Job = (Millis, Millis, Millis);
 
-/// No schedule makes these pizzas in less time, in milliseconds, and what bounds it. None for a line that lacks a stage.
+/// Returns the lower bound for the time to make these pizzas, in milliseconds, and the stage that determines it. Returns None if
+/// a stage has no executors.
 pub fn lower_bound(pizzas: &[Recipe], line: Line) -> Option<(Millis, Bottleneck)> {
     if line.before == 0 || line.slots == 0 || line.after == 0 {
         return None;
@@ -164,7 +166,7 @@ pub fn lower_bound(pizzas: &[Recipe], line: Line) -> Option<(Millis, Bottleneck)
     bounds.chain([(longest, Bottleneck::LongestJob)]).max_by_key(|(bound, _)| *bound)
 }
 
-/// The bound of one stage from (head, occupancy, tail) of its jobs.
+/// Returns the lower bound for one stage.
 fn stage_bound(machines: u32, jobs: &[Job]) -> Millis {
     let machines = (machines as usize).min(jobs.len().max(1));
     let smallest = |pick: fn(&Job) -> Millis| {
@@ -177,8 +179,8 @@ fn stage_bound(machines: u32, jobs: &[Job]) -> Millis {
 }
 
 impl Kitchen {
-    /// What the kitchen makes at present, in thousandths of a pizza an hour: the rate of the last few pizzas until now. It falls while
-    /// nothing is ready, also because nothing is ordered.
+    /// Returns the current rate in thousandths of a pizza per hour, averaged from the first of the most recently packed pizzas
+    /// until `now`. It decreases while no pizzas are being packed, even if there are no orders.
     pub fn present_rate(&self, now: Millis) -> u64 {
         let at = &self.meta.packed_at;
         let Some(first) = at.first().filter(|_| at.len() > 1) else { return 0 };
@@ -186,7 +188,7 @@ impl Kitchen {
         (at.len() as u64 - 1) * 3_600_000_000 / span.max(1)
     }
 
-    /// What the line could keep up for what waits, as far as a pass of the schedule looks, or for the menu when nothing waits.
+    /// Returns the steady rate for the first waiting pizzas, or for one pizza of each recipe if none are waiting.
     pub fn present_limit(&self) -> Option<SteadyRate> {
         let waiting = self.pizzas.values().filter(|p| p.state == PizzaState::Queued).take(MIX_MAX);
         let mut mix: Mix = waiting.filter_map(|p| self.recipes.get(&p.recipe)).collect();
@@ -196,7 +198,7 @@ impl Kitchen {
         steady_rate(&mix, self.line())
     }
 
-    /// The line as it stands: what is up.
+    /// Returns the number of executors that are up at each stage.
     pub fn line(&self) -> Line {
         let status = self.status();
         Line { before: status.prep.up, slots: status.bake.up, after: status.finish.up }
@@ -209,7 +211,7 @@ mod tests {
     use crate::recipe::built_in_menu;
 
     #[test]
-    fn one_pizza_can_not_be_faster_than_its_own_work() {
+    fn lower_bound_for_one_pizza_is_its_work_time() {
         let pizza = built_in_menu().remove(0);
         let line = Line { before: 2, slots: 4, after: 2 };
         let (bound, by) = lower_bound(std::slice::from_ref(&pizza), line).unwrap();
@@ -217,12 +219,12 @@ mod tests {
     }
 
     #[test]
-    fn one_more_of_the_scarcest_gives_more_until_another_stage_is_scarce() {
+    fn steady_rate_returns_bottleneck_and_gain() {
         let mix = built_in_menu().iter().collect();
         let rate = |before, slots, after| steady_rate(&mix, Line { before, slots, after }).unwrap();
         let ovens = rate(4, 2, 4);
         assert_eq!((ovens.bottleneck, ovens.gain_permille), (Bottleneck::Bake, 500));
-        // 200 s in a slot each, two slots: 36 in an hour.
+        // Two slots, 200 s per pizza: 36 pizzas per hour.
         assert_eq!(ovens.milli_per_hour, 36_000);
         let robots = rate(1, 10, 4);
         assert_eq!((robots.bottleneck, robots.gain_permille), (Bottleneck::Prep, 1_000));
@@ -231,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn many_pizzas_are_bounded_by_the_scarcest_stage() {
+    fn lower_bound_for_many_pizzas_is_set_by_bottleneck() {
         let pizzas = vec![built_in_menu().remove(0); 100];
         let (bound, by) = lower_bound(&pizzas, Line { before: 4, slots: 2, after: 4 }).unwrap();
         assert_eq!(by, Bottleneck::Bake);

@@ -1,4 +1,4 @@
-//! The near future as the kitchen's state gives it: when each oven slot and each robot after the ovens falls free.
+//! Builds a plan from the kitchen's state. The plan shows when each oven slot and each after-oven robot becomes free.
 
 use std::collections::BTreeMap;
 
@@ -9,16 +9,16 @@ use crate::{Action, Device, Kitchen};
 
 use super::plan::{Pacing, Plan, Robot, Slot, Span, margin};
 
-/// When a slot is free again that holds what nobody expects there.
+/// Assumed time until an unexpected object is removed from a slot, in milliseconds.
 const CLEARING_MS: Millis = 60_000;
 
 impl Kitchen {
-    /// The near future, as the state has it.
+    /// Returns a plan that assumes the mean speed of all devices.
     pub(super) fn plan(&self) -> Plan<'_> {
         self.plan_at(Pacing::Mean)
     }
 
-    /// The near future, if all devices were that fast.
+    /// Returns a plan that assumes the given speed for all devices.
     pub(super) fn plan_at(&self, pace: Pacing) -> Plan<'_> {
         Plan { now: self.meta.now, robots: self.plan_robots(pace), slots: self.plan_slots(pace) }
     }
@@ -36,28 +36,28 @@ impl Kitchen {
         for pizza in self.active_pizzas() {
             let taken = self.executor(pizza).and_then(|id| by_id.get(id));
             if let Some(robot) = taken.map(|n| &mut robots[*n])
-                && let Some(span) = self.taken_for(pizza, robot)
+                && let Some(span) = self.reserved_span(pizza, robot)
             {
-                robot.take(span);
+                robot.reserve(span);
             }
         }
-        self.take_for_shelved(&mut robots);
+        self.reserve_for_shelved(&mut robots);
         robots
     }
 
-    /// What lies on a shelf is finished by whoever has time for it first.
-    fn take_for_shelved(&self, robots: &mut [Robot<'_>]) {
+    /// Reserves time to finish the pizzas on shelves. Each one is assigned to the robot that has time for it first.
+    fn reserve_for_shelved(&self, robots: &mut [Robot<'_>]) {
         for id in self.shelved() {
             let Some(recipe) = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)) else { continue };
             let gap = |robot: &Robot<'_>| robot.gap(self.meta.now, 0, robot.exit_ms(recipe));
             if let Some(robot) = robots.iter_mut().min_by_key(|r| gap(r)) {
                 let from = gap(robot);
-                robot.take((from, from + robot.exit_ms(recipe)));
+                robot.reserve((from, from + robot.exit_ms(recipe)));
             }
         }
     }
 
-    /// The after-oven robot that a pizza is with, or will be.
+    /// Returns the after-oven robot that holds a pizza or is reserved for it.
     fn executor<'a>(&'a self, pizza: &'a Pizza) -> Option<&'a DeviceId> {
         match pizza.state {
             PizzaState::Loading | PizzaState::Baking | PizzaState::Baked | PizzaState::Unloading => {
@@ -74,8 +74,8 @@ impl Kitchen {
         }
     }
 
-    /// When this pizza takes its robot.
-    fn taken_for(&self, pizza: &Pizza, robot: &Robot<'_>) -> Option<Span> {
+    /// Returns the period in which this pizza occupies its robot.
+    fn reserved_span(&self, pizza: &Pizza, robot: &Robot<'_>) -> Option<Span> {
         let now = self.meta.now;
         let recipe = self.recipes.get(&pizza.recipe)?;
         let span = match pizza.state {
@@ -86,7 +86,8 @@ impl Kitchen {
                 let (span, spread) = robot.exit(recipe);
                 (from.saturating_sub(early).max(now), from + span + early + spread)
             }
-            // A late exit begins now and is as long as ever; a begun one ends as it began.
+            // An exit that is late starts now and takes its full time. If the robot has already started to unload, the time is
+            // counted from then.
             PizzaState::Baked => (now, pizza.exit.as_ref()?.from.max(now) + robot.exit_ms(recipe)),
             PizzaState::Unloading => (now, pizza.since + robot.exit_ms(recipe)),
             _ => {
@@ -97,7 +98,7 @@ impl Kitchen {
         Some((span.0, span.1.max(now + 1)))
     }
 
-    /// A slot of this oven.
+    /// Returns a slot of this oven, in the form in which plans use it.
     pub(super) fn plan_slot(&self, oven: &DeviceId, free_at: Millis) -> Slot<'_> {
         Slot { bake: self.learned(oven, Action::Bake), pace: Pacing::Mean, free_at }
     }
@@ -122,7 +123,7 @@ impl Kitchen {
         slots
     }
 
-    /// When a pizza has left its slot.
+    /// Returns the time at which a pizza will have left its slot.
     fn leaves_at(&self, pizza: &Pizza) -> Millis {
         let transfer_ms = self.recipes.get(&pizza.recipe).map_or(0, |r| r.transfer_ms);
         let out_at = match pizza.state {

@@ -1,4 +1,5 @@
-//! From the gripper into the oven: a slot and an exit are reserved together or not at all, then the robot loads.
+//! Loads pizzas into ovens. The slot and the exit are reserved together or not at all. Once both are reserved, the robot loads
+//! the pizza.
 
 use crate::Kitchen;
 use crate::attempt::AttemptState;
@@ -10,9 +11,9 @@ use crate::report::Job;
 use crate::{Action, Device};
 
 use super::choose::cost;
-use super::plan::{Plan, Wish};
+use super::plan::{PassageRequest, Plan};
 
-/// A pizza that goes into an oven now.
+/// A pizza that can go into an oven now, with its reservations.
 struct Entry {
     pizza: Pizza,
     recipe: Recipe,
@@ -22,12 +23,12 @@ struct Entry {
 }
 
 impl Kitchen {
-    /// The oven has accepted to bake: now the robot may load.
+    /// Instructs robots to load their pizzas once the oven has accepted the bake.
     pub(super) fn open_loads(&mut self) {
         for pizza in self.in_state(PizzaState::Loading) {
             let (Some(slot), Custody::On(gripper)) = (pizza.oven.clone(), pizza.custody.clone()) else { continue };
             if let Some(load) = self.attempts.latest(pizza.id, Job::Load) {
-                // The last exit was lost: what is not under way stays out of the oven.
+                // The robot for the exit is no longer available, and there is no other. Cancel the load if it has not started.
                 if pizza.exit.is_none() && load.started_at.is_none() {
                     let load = load.id;
                     self.request_cancel(load);
@@ -36,10 +37,10 @@ impl Kitchen {
             }
             match self.attempts.latest(pizza.id, Job::Bake).map(|a| (a.state, a.cancel.is_some())) {
                 None => self.abandon_bake(pizza.id),
-                // The oven is lost and nobody can take its promise back: no other oven may bake this pizza.
+                // The oven is lost, so the bake can't be cancelled, and no other oven may bake this pizza.
                 Some((AttemptState::Unknown, _)) => self.discard(pizza.id, Spoiled::BakeFailed, true),
                 Some((AttemptState::Accepted, false)) if pizza.exit.is_none() => self.abandon_bake(pizza.id),
-                Some((AttemptState::Accepted, false)) if self.lane_rests(&gripper, pizza.id) => {
+                Some((AttemptState::Accepted, false)) if self.lane_is_ready(&gripper, pizza.id) => {
                     self.open_load(&pizza, gripper, slot);
                 }
                 Some(_) => {}
@@ -54,7 +55,7 @@ impl Kitchen {
         self.open_attempt(pizza.id, start);
     }
 
-    /// Prepared pizzas go into free slots, the one that fits best first.
+    /// Reserves free slots for prepared pizzas, starting with the pizza that has the lowest cost.
     pub(super) fn reserve_slots(&mut self) {
         let mut ready = self.ready_to_load();
         while !ready.is_empty() {
@@ -70,17 +71,17 @@ impl Kitchen {
         }
     }
 
-    /// Prepared pizzas that nothing keeps in their grippers, the most urgent first.
+    /// Returns the prepared pizzas that can be loaded, most urgent first.
     fn ready_to_load(&mut self) -> Vec<Pizza> {
         let mut ready = self.in_state(PizzaState::Prepped);
         ready.retain(|pizza| {
-            let rests = pizza.place().is_some_and(|gripper| self.lane_rests(gripper, pizza.id));
-            pizza.gate.is_none() && rests && !self.takes_promise_back(pizza.id)
+            let is_ready = pizza.place().is_some_and(|gripper| self.lane_is_ready(gripper, pizza.id));
+            pizza.gate.is_none() && is_ready && !self.cancel_earlier_bake(pizza.id)
         });
         ready
     }
 
-    /// The pizza that leaves slot and robot the least idle. Otherwise how long to wait until one could be loaded.
+    /// Returns the pizza with the lowest cost for this slot. If none can be loaded now, returns the time until one can.
     fn best_entry(&self, ready: &[Pizza], slot: Place) -> Result<Entry, Option<Millis>> {
         let plan = self.plan_with_only(&slot);
         let shortest = self.shortest_exit(&plan, ready.iter());
@@ -88,8 +89,8 @@ impl Kitchen {
         let mut soonest: Option<Millis> = None;
         for pizza in ready {
             let Some(recipe) = self.recipes.get(&pizza.recipe).filter(|r| self.may_bake_in(&slot, r)) else { continue };
-            let wish = Wish { recipe, ready_at: plan.now, load_ms: self.load_ms(pizza, recipe) };
-            let Some(passage) = plan.passage(wish, 0, shortest) else {
+            let request = PassageRequest { recipe, ready_at: plan.now, load_ms: self.load_ms(pizza, recipe) };
+            let Some(passage) = plan.passage(request, 0, shortest) else {
                 return Err(Some(self.settings().verdict_wait_ms));
             };
             let later_ms = passage.load_at - plan.now;
@@ -97,7 +98,7 @@ impl Kitchen {
                 soonest = Some(soonest.map_or(later_ms, |s| s.min(later_ms)));
                 continue;
             }
-            let late_ms = self.late_after_a_loss(&plan, recipe, &passage);
+            let late_ms = self.delay_after_loss(&plan, recipe, &passage);
             if late_ms > 0 {
                 let late_ms = late_ms.max(RETRY_MS_MIN);
                 soonest = Some(soonest.map_or(late_ms, |s| s.min(late_ms)));
@@ -113,7 +114,7 @@ impl Kitchen {
         best.map(|(_, entry)| entry).ok_or(soonest)
     }
 
-    /// The plan, with this one free slot.
+    /// Returns a plan that contains only this slot, which is free.
     fn plan_with_only(&self, slot: &Place) -> Plan<'_> {
         let mut plan = self.plan();
         plan.slots = vec![self.plan_slot(&slot.device, self.meta.now)];
@@ -125,9 +126,10 @@ impl Kitchen {
         robot.map_or(recipe.transfer_ms, |r| self.expected_ms(r, Action::Load, recipe.transfer_ms))
     }
 
-    /// A pizza that turned up again may still be awaited by the oven that it was meant for. No other oven may bake it until that
-    /// promise is taken back; where nobody can do that, it is made again.
-    fn takes_promise_back(&mut self, id: PizzaId) -> bool {
+    /// Cancels the earlier bake of a pizza that was found again after its location had been unknown. The first oven may still
+    /// expect the pizza, so no other oven may bake it until the earlier bake has ended. If the first oven is lost, the pizza is
+    /// remade. Returns false if there is no earlier bake.
+    fn cancel_earlier_bake(&mut self, id: PizzaId) -> bool {
         let Some((bake, state)) = self.attempts.latest(id, Job::Bake).map(|a| (a.id, a.state)) else { return false };
         match state {
             AttemptState::Unknown => self.discard(id, Spoiled::BakeFailed, true),
@@ -157,7 +159,7 @@ impl Kitchen {
         self.feed_pizza(pizza.id, Input::SlotReserved);
     }
 
-    /// How long a robot may need to put a pizza into an oven.
+    /// Returns the maximum time that a robot can take to put a pizza into an oven.
     fn loaded_within_ms(&self, pizza: &Pizza, recipe: &Recipe) -> Millis {
         let robot = pizza.place().filter(|_| self.errs_on_the_safe_side());
         let watchdog_ms = robot.map_or(0, |p| self.watchdog_ms(&p.device, Action::Load, recipe.transfer_ms));
@@ -168,7 +170,7 @@ impl Kitchen {
         self.devices.get(&slot.device).is_some_and(|oven| self.may_bake(oven, recipe))
     }
 
-    /// A free slot in which one of these pizzas may be baked.
+    /// Returns a free slot in which one of these pizzas may be baked.
     fn free_slot(&self, ready: &[Pizza]) -> Option<Place> {
         let slot = |d: &Device| {
             let suits = |p: &Pizza| self.recipes.get(&p.recipe).is_none_or(|recipe| self.may_bake(d, recipe));
@@ -180,6 +182,6 @@ impl Kitchen {
     }
 }
 
-/// When to ask again, at the earliest, whether what is in the ovens could do without any one robot: it changes with what robots finish, and not
-/// with time alone.
+/// Minimum wait before `delay_after_loss` is checked again, in milliseconds. Its result changes only when a robot has finished
+/// its work, not as time passes.
 const RETRY_MS_MIN: Millis = 250;

@@ -1,11 +1,18 @@
-//! Which step on which device, and when. Runs at the end of every entry, and begins whatever may begin.
+//! The scheduler: decides which step starts on which device, and when. It runs after every log entry.
 //!
-//! The rule of the trade: decide the exit before the entry. A pizza goes into an oven only when an after-oven robot is
-//! reserved to take it out inside its window; delaying a load is cheap, delaying an unload burns food. A pass looks at the
-//! pizzas that are under way and at the most urgent of those that wait, so its cost does not grow with the queue.
+//! Its main rule: reserve the exit before the entry. A pizza goes into an oven only if an after-oven robot is reserved to take it
+//! out before it burns. A late load costs little, but a late unload burns food. Each run considers only the pizzas in progress
+//! and the most urgent waiting ones, so its cost does not depend on the length of the queue.
 //!
-//! By file: `line` (when slots and robots fall free), `plan` (how a pizza would come through), `choose` (which pizza costs the least), `prep`, `load`, `unload`, `shelve` (what is begun), `exits`
-//! (reserved, lost, found again; what if a robot is lost), `forecast` (quotes), `explain` (why).
+//! Files:
+//! - `line`: when slots and robots become free
+//! - `plan`: how a pizza would pass through an oven and its exit
+//! - `choose`: which pizza has the lowest cost
+//! - `prep`, `load`, `unload`, `shelve`: start the steps
+//! - `exits`: reservations, their replacement, and the check for the loss of a robot
+//! - `limit`: the highest possible rate
+//! - `forecast`: quotes for new orders
+//! - `explain`: the reasons why devices and pizzas are waiting
 
 mod choose;
 mod exits;
@@ -25,50 +32,51 @@ use super::recipe::Recipe;
 use super::report::Content;
 use super::{Device, Kitchen};
 
-/// How many waiting pizzas a pass looks at.
+/// Number of waiting pizzas that each run considers.
 pub(crate) const LOOK_AHEAD: usize = 64;
 
-/// A pass that found nothing to begin yet is repeated after so long at the earliest: what is waited for may move along with the clock, and
-/// each repetition is an entry of the log.
+/// Minimum wait before the scheduler runs again, in milliseconds. Each run needs a log entry. Without a minimum, there could be
+/// an entry every millisecond, because the time at which a step can start may be postponed by a millisecond each time.
 const REPLAN_MS_MIN: Millis = 50;
 
-/// Where a waiting pizza stands in the queue: priority, then slack (promise − work), then arrival.
+/// Position of a waiting pizza in the queue: priority, then slack (promise − work), then arrival.
 pub type QueueKey = (i16, i64, PizzaId);
 
-/// The place of a pizza in the queue; constant as long as it waits.
+/// Returns the position of a pizza in the queue. It does not change while the pizza is waiting.
 pub fn queue_key(pizza: &Pizza) -> QueueKey {
     (-i16::from(pizza.priority), pizza.promised_at as i64 - pizza.work_ms as i64, pizza.id)
 }
 
 impl Kitchen {
-    /// Begins whatever may begin now. A step takes robots and slots from the steps after it, so their order is a priority.
+    /// Starts every step that can start now. The order of the calls sets the priorities, because each step leaves fewer robots
+    /// and slots for the next ones.
     pub(crate) fn settle(&mut self) {
         self.meta.replan_at = None;
         if self.meta.in_charge.is_some() {
-            // First discard pizzas that are missing and settle verdicts: the other steps rely on where each pizza is.
-            self.miss_pizzas();
+            // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
+            self.remake_missing_pizzas();
             self.pass_gates();
             // Replace lost exits before anything is loaded: no pizza goes into an oven without one.
             self.renew_exits();
             self.open_loads();
-            // After the oven: a robot that holds a pizza finishes it or puts it down. A free one saves baked pizzas before it fetches others
-            // from the shelf.
+            // An after-oven robot that holds a pizza finishes it or puts it down. A free one takes out baked pizzas before it
+            // fetches others from a shelf.
             self.finish_unloaded();
             self.unload_baked();
             self.fetch_shelved();
-            // New work gets the slots and robots that are left, prepared pizzas first.
+            // The remaining slots and robots are used for new work, starting with prepared pizzas.
             self.reserve_slots();
             self.begin_preps();
-            // The backend is told of the next orders once it is clear which of the present ones were begun.
+            // Announce the next orders to the backend once it is clear which of the current ones were started.
             self.announce_starts();
-            // Last, idle robots clean up, and devices that come back are tested.
+            // Last, idle robots clear lanes, and returning devices are tested.
             self.clear_lanes();
             self.test_returned_devices();
         }
         self.refresh_status();
     }
 
-    /// True when the device may begin something now.
+    /// Returns true if the device can be given new work now.
     pub(crate) fn may_begin(&self, device: &Device) -> bool {
         device.may_work(self.epoch()) && !self.zone_held(&device.facts.zone)
     }
@@ -77,17 +85,17 @@ impl Kitchen {
         self.recipes.get(&pizza.recipe).cloned()
     }
 
-    /// Pizzas that are begun and not packed.
+    /// Returns the pizzas that have been started but not packed yet.
     pub(crate) fn active_pizzas(&self) -> impl Iterator<Item = &Pizza> {
         self.pizzas.active().keys().filter_map(|id| self.pizzas.get(id))
     }
 
-    /// The pizzas in one of these states, by arrival.
+    /// Returns the pizzas in any of these states, in order of arrival.
     pub(crate) fn ids_in(&self, states: &[PizzaState]) -> Vec<PizzaId> {
         self.pizzas.active().iter().filter(|(_, s)| states.contains(s)).map(|(id, _)| *id).collect()
     }
 
-    /// The pizzas in one state, the most urgent first.
+    /// Returns the pizzas in this state, most urgent first.
     fn in_state(&self, state: PizzaState) -> Vec<Pizza> {
         let ids = self.ids_in(&[state]);
         let mut found: Vec<Pizza> = ids.iter().filter_map(|id| self.pizzas.get(id)).cloned().collect();
@@ -99,13 +107,13 @@ impl Kitchen {
         self.devices.get(&place.device)?.lanes.get(&place.lane)
     }
 
-    /// True when a lane holds this pizza and nothing goes on there.
-    fn lane_rests(&self, place: &Place, pizza: PizzaId) -> bool {
-        let rests = |l: &super::device::LaneState| {
+    /// Returns true if the lane holds this pizza, no attempt is using the lane, and its device can continue.
+    fn lane_is_ready(&self, place: &Place, pizza: PizzaId) -> bool {
+        let is_idle = |l: &super::device::LaneState| {
             l.content == Some(Content::Pizza(pizza)) && l.busy.is_empty() && l.blocked.is_none()
         };
-        let may = |d: &Device| d.may_go_on(self.epoch()) && !self.zone_held(&d.facts.zone);
-        self.devices.get(&place.device).is_some_and(may) && self.lane(place).is_some_and(rests)
+        let may = |d: &Device| d.may_continue(self.epoch()) && !self.zone_held(&d.facts.zone);
+        self.devices.get(&place.device).is_some_and(may) && self.lane(place).is_some_and(is_idle)
     }
 
     pub(crate) fn set_custody(&mut self, id: PizzaId, custody: Custody) {

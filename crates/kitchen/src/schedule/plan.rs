@@ -1,17 +1,17 @@
-//! The near future as it is planned: when each oven slot falls free, and when each after-oven robot is taken.
+//! The plan for the near future: when each oven slot becomes free, and when each after-oven robot is busy.
 //!
-//! It is made anew from the state whenever something is to be decided, and thrown away. Every moment in it leaves room for what devices
-//! were seen to be late: a robot is taken for the exit itself, and for the time by which its pizza may be done sooner or later than planned.
+//! A plan is built from the state for each decision and then dropped. It allows for delays such as those observed so far: a robot
+//! is also reserved for some time before and after the exit, in case the pizza is early or late.
 
 use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::learned::{Learned, Pace};
 use crate::pizza::Exit;
 use crate::recipe::{Gate, Recipe};
 
-/// How long a verdict between unload and finish usually takes.
+/// Usual time to inspect a pizza between `unload` and `finish`, in milliseconds.
 const VERDICT_MS: Millis = 200;
 
-/// A stretch of time in which a robot is taken.
+/// Start and end of a period in which a robot is busy.
 pub(super) type Span = (Millis, Millis);
 
 /// An after-oven robot.
@@ -21,7 +21,7 @@ pub(super) struct Robot<'k> {
     pub unload: Pace,
     pub finish: Option<&'k Learned>,
     pub pace: Pacing,
-    /// When it is taken, sorted.
+    /// Periods in which it is busy, sorted.
     pub spans: Vec<Span>,
 }
 
@@ -30,11 +30,11 @@ pub(super) struct Robot<'k> {
 pub(super) struct Slot<'k> {
     pub bake: Option<&'k Learned>,
     pub pace: Pacing,
-    /// When something may be loaded there.
+    /// Earliest time at which a pizza can be loaded.
     pub free_at: Millis,
 }
 
-/// The near future.
+/// Robots and slots in the near future.
 #[derive(Clone)]
 pub(super) struct Plan<'k> {
     pub now: Millis,
@@ -42,51 +42,52 @@ pub(super) struct Plan<'k> {
     pub slots: Vec<Slot<'k>>,
 }
 
-/// How a pizza would come through oven and exit.
+/// The planned path of a pizza through an oven and its exit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Passage {
-    /// Which of the plan's robots takes it out.
+    /// Robot that takes the pizza out, as an index into `Plan::robots`.
     pub robot: usize,
-    /// When it goes into the oven.
+    /// Time at which the pizza goes into the oven.
     pub load_at: Millis,
-    /// When it is baked.
+    /// Time at which its bake ends.
     pub bake_end: Millis,
-    /// When it is taken out.
+    /// Time at which it is taken out.
     pub out_at: Millis,
-    /// When its robot is free again.
+    /// Time at which the robot is free again.
     pub done_at: Millis,
-    /// What the robot is taken for, with its margins.
+    /// Period in which the robot is busy, with margins.
     pub taken: Span,
-    /// Time of the robot, before and after, that is too short for anything else.
+    /// Total length of the gaps just before and after this period in the robot's schedule, counting only gaps that are too short
+    /// to use.
     pub scraps_ms: Millis,
-    /// How long the slot is empty before.
+    /// Time for which the slot stays empty before the load.
     pub idle_ms: Millis,
     pub held_ms: Millis,
 }
 
 impl Passage {
-    /// As the pizza keeps it.
+    /// Returns the exit to be reserved for the pizza.
     pub fn exit(&self, plan: &Plan<'_>) -> Exit {
         Exit { device: plan.robots[self.robot].id.clone(), from: self.out_at, until: self.done_at }
     }
 }
 
-/// What of a pizza matters for its passage.
+/// A pizza to schedule.
 #[derive(Clone, Copy)]
-pub(super) struct Wish<'r> {
+pub(super) struct PassageRequest<'r> {
     pub recipe: &'r Recipe,
-    /// When it can be loaded at the earliest.
+    /// Earliest time at which it can be loaded.
     pub ready_at: Millis,
-    /// How long its robot takes to load it.
+    /// Time that its robot needs to load it.
     pub load_ms: Millis,
 }
 
-/// How fast devices are taken to be.
+/// Assumed speed of the devices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pacing {
-    /// As on average, with room for what comes late.
+    /// The observed mean, with a margin for delays.
     Mean,
-    /// As in the slowest of ten cases, each time.
+    /// The 90th percentile of the observed times, for every step.
     Slow,
 }
 
@@ -103,23 +104,24 @@ impl Pacing {
     }
 }
 
-/// Most of a spread before, and as much after: one pizza in ten is later than the whole of it, and the window takes up the rest.
+/// Returns the time kept free before and after an exit, because a bake can end early or late: seven eighths of `spread_ms`. One
+/// bake in ten is more than `spread_ms` late. The recipe's window absorbs longer delays.
 pub(super) fn margin(spread_ms: Millis) -> Millis {
     spread_ms * 7 / 8
 }
 
-/// Only a quarter of the window is planned away: the rest is for what comes late.
+/// Returns the longest planned wait in the oven: a quarter of the window. The remaining three quarters are reserved for delays.
 pub(super) fn planned_wait(recipe: &Recipe) -> Millis {
     recipe.window_ms / 4
 }
 
 impl<'k> Robot<'k> {
-    /// How long an exit takes this robot: unload, a verdict, finish.
+    /// Returns how long an exit occupies this robot: unload, verdict and finish.
     pub fn exit_ms(&self, recipe: &Recipe) -> Millis {
         self.exit(recipe).0
     }
 
-    /// How long an exit takes this robot, and by how much it may take longer.
+    /// Returns how long an exit occupies this robot, and how much longer it may take.
     pub fn exit(&self, recipe: &Recipe) -> (Millis, Millis) {
         let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS };
         let finish = self.pace.learned(self.finish, &recipe.id);
@@ -131,12 +133,13 @@ impl<'k> Robot<'k> {
         self.unload.mean_ms(recipe.transfer_ms)
     }
 
-    /// The earliest moment from `from` on at which there is room for `before` ahead of it and `span` from it on.
+    /// Returns the earliest time, not before `from`, at which the robot has been free for `before` and stays free for `span`.
     pub fn gap(&self, from: Millis, before: Millis, span: Millis) -> Millis {
         first_gap(&self.spans, from.saturating_sub(before), before + span) + before
     }
 
-    /// The pieces of time that a span would leave next to it, as far as they are shorter than anything that could use them.
+    /// Returns the total length of the gaps just before and after a new span, counting only gaps shorter than `shortest`, which
+    /// can't be used.
     fn scraps_ms(&self, now: Millis, (from, until): Span, shortest: Millis) -> Millis {
         let before = self.spans.iter().map(|s| s.1).filter(|end| *end <= from).max().unwrap_or(now).max(now);
         let after = self.spans.iter().map(|s| s.0).filter(|start| *start >= until).min();
@@ -144,35 +147,35 @@ impl<'k> Robot<'k> {
         scrap(from.saturating_sub(before)) + after.map_or(0, |start| scrap(start - until))
     }
 
-    pub fn take(&mut self, span: Span) {
+    pub fn reserve(&mut self, span: Span) {
         let at = self.spans.partition_point(|s| *s <= span);
         self.spans.insert(at, span);
     }
 }
 
 impl<'k> Plan<'k> {
-    /// The slot that falls free first.
+    /// Returns the slot that becomes free first.
     pub fn next_slot(&self) -> Option<usize> {
         (0..self.slots.len()).min_by_key(|n| self.slots[*n].free_at)
     }
 
-    /// How a pizza would come through, loaded into this slot as soon as all is there. None without robots.
-    pub fn passage(&self, wish: Wish<'_>, slot: usize, shortest_exit: Millis) -> Option<Passage> {
+    /// Plans the path of a pizza that is loaded into this slot as soon as possible. Returns None if there are no robots.
+    pub fn passage(&self, request: PassageRequest<'_>, slot: usize, shortest_exit: Millis) -> Option<Passage> {
         let slot = &self.slots[slot];
-        let bake = slot.pace.learned(slot.bake, &wish.recipe.id);
-        let (bake_ms, early) = (bake.mean_ms(wish.recipe.bake_ms), margin(bake.spread_ms(wish.recipe.bake_ms)));
-        let wanted_at = wish.ready_at.max(slot.free_at);
-        let baked_at = wanted_at + wish.load_ms + bake_ms;
+        let bake = slot.pace.learned(slot.bake, &request.recipe.id);
+        let (bake_ms, early) = (bake.mean_ms(request.recipe.bake_ms), margin(bake.spread_ms(request.recipe.bake_ms)));
+        let wanted_at = request.ready_at.max(slot.free_at);
+        let baked_at = wanted_at + request.load_ms + bake_ms;
         let offer = |(n, robot): (usize, &Robot<'_>)| {
-            let (span, spread) = robot.exit(wish.recipe);
+            let (span, spread) = robot.exit(request.recipe);
             let late = early + spread;
             let out_at = robot.gap(baked_at, early, span + late);
             let taken = (out_at - early.min(out_at), out_at + span + late);
             (out_at, robot.scraps_ms(self.now, taken, shortest_exit), n, out_at + span, taken)
         };
         let (out_at, scraps_ms, robot, done_at, taken) = self.robots.iter().enumerate().map(offer).min()?;
-        // What would wait in the oven for too long goes in later.
-        let later = (out_at - baked_at).saturating_sub(planned_wait(wish.recipe));
+        // Delay the load if the pizza would otherwise wait in the oven for too long.
+        let later = (out_at - baked_at).saturating_sub(planned_wait(request.recipe));
         let load_at = wanted_at + later;
         let idle_ms = wanted_at - slot.free_at;
         Some(Passage {
@@ -188,15 +191,15 @@ impl<'k> Plan<'k> {
         })
     }
 
-    /// Takes robot and slot for a passage.
+    /// Reserves the robot and the slot for a passage.
     pub fn book(&mut self, slot: usize, recipe: &Recipe, passage: &Passage) {
         let robot = &mut self.robots[passage.robot];
-        robot.take(passage.taken);
+        robot.reserve(passage.taken);
         self.slots[slot].free_at = passage.out_at + robot.unload_ms(recipe);
     }
 }
 
-/// The earliest moment from `from` on at which `span` fits between the spans of a sorted plan.
+/// Returns the earliest start, not before `from`, of a free period of length `span`. `plan` contains the busy periods, sorted.
 fn first_gap(plan: &[Span], from: Millis, span: Millis) -> Millis {
     let mut at = from;
     for (busy_from, busy_until) in plan {
@@ -213,7 +216,7 @@ mod tests {
     use super::first_gap;
 
     #[test]
-    fn an_exit_goes_into_the_first_gap_that_is_long_enough() {
+    fn first_gap_returns_earliest_gap_that_fits() {
         let plan = [(10, 20), (25, 40), (60, 70)];
         assert_eq!(first_gap(&plan, 0, 10), 0);
         assert_eq!(first_gap(&plan, 5, 10), 40);

@@ -1,4 +1,4 @@
-//! Waiting pizzas are begun on idle robots, each so that its preparation ends as an oven slot falls free.
+//! Starts to prepare waiting pizzas on idle robots. Each preparation is timed to end when an oven slot becomes free.
 
 use crate::ids::{Millis, PizzaId};
 use crate::order::OrderStatus;
@@ -10,13 +10,14 @@ use crate::{Action, Device, Kitchen};
 
 use super::LOOK_AHEAD;
 use super::choose::{TOGETHER, cost};
-use super::plan::{Passage, Plan, Wish};
+use super::plan::{Passage, PassageRequest, Plan};
 use super::queue_key;
 
-/// Pizzas are ready so long before their slot is, so that a slow message does not leave it empty.
+/// Margin between the time at which a pizza should be ready and the time at which its slot becomes free, in milliseconds. Without
+/// this margin, the slot could stay empty because of a delayed message.
 const AHEAD_MS: Millis = 3_000;
 
-/// What would be begun next.
+/// The pizza to be started next, with its reservations.
 pub(super) struct Choice {
     pub pizza: PizzaId,
     robot: usize,
@@ -25,15 +26,15 @@ pub(super) struct Choice {
     pub begin_in: Millis,
 }
 
-/// What the robots before the oven begin.
+/// The preparations to be started now.
 struct Preps {
     begin: Vec<(PizzaId, Place)>,
-    /// How long until the next pizza may be begun.
+    /// If it is too early to start the next pizza, the time until it should be started.
     replan_in_ms: Option<Millis>,
 }
 
 impl Kitchen {
-    /// Lets idle robots prepare pizzas, so that each is ready when its oven slot is free.
+    /// Starts preparations on idle robots, so that each pizza is ready when its oven slot is free.
     pub(super) fn begin_preps(&mut self) {
         let robots = self.idle_prep_robots();
         if robots.is_empty() || self.pizzas.queue().is_empty() || !self.can_bake_and_finish() {
@@ -51,7 +52,7 @@ impl Kitchen {
     fn plan_preps(&self, mut robots: Vec<Place>) -> Preps {
         let mut plan = self.plan();
         self.book_prepared(&mut plan);
-        let mut waiting = self.looked_at();
+        let mut waiting = self.prep_candidates();
         let mut preps = Preps { begin: Vec::new(), replan_in_ms: self.idle_until_needed(&plan, &waiting, &robots) };
         while preps.replan_in_ms.is_none() && !robots.is_empty() {
             let Some(choice) = self.next_choice(&plan, &waiting, &robots) else { break };
@@ -61,13 +62,13 @@ impl Kitchen {
             }
             waiting.retain(|p| p.id != choice.pizza);
             let recipe = self.pizzas.get(&choice.pizza).and_then(|p| self.recipes.get(&p.recipe));
-            plan.book(choice.slot, recipe.expect("it was chosen by its recipe"), &choice.passage);
+            plan.book(choice.slot, recipe.expect("only pizzas with a recipe are chosen"), &choice.passage);
             preps.begin.push((choice.pizza, robots.remove(choice.robot)));
         }
         preps
     }
 
-    /// Pizzas that are being prepared or wait in grippers get the next slots.
+    /// Reserves the next slots for pizzas that are being prepared or are waiting in grippers.
     pub(super) fn book_prepared(&self, plan: &mut Plan<'_>) {
         let mut ready: Vec<(Millis, &Pizza, &Recipe)> = Vec::new();
         for pizza in self.active_pizzas() {
@@ -85,14 +86,14 @@ impl Kitchen {
         ready.sort_by_key(|(at, pizza, _)| (*at, pizza.id));
         for (ready_at, pizza, recipe) in ready {
             let Some(slot) = plan.next_slot() else { return };
-            let wish = Wish { recipe, ready_at, load_ms: self.load_ms(pizza, recipe) };
-            let Some(passage) = plan.passage(wish, slot, 0) else { return };
+            let request = PassageRequest { recipe, ready_at, load_ms: self.load_ms(pizza, recipe) };
+            let Some(passage) = plan.passage(request, slot, 0) else { return };
             plan.book(slot, recipe, &passage);
         }
     }
 
-    /// The waiting pizzas that a pass looks at: the most urgent one, and those that may overtake it.
-    pub(super) fn looked_at(&self) -> Vec<&Pizza> {
+    /// Returns the pizzas that can be started next: the most urgent one, and those that are allowed to overtake it.
+    pub(super) fn prep_candidates(&self) -> Vec<&Pizza> {
         let may_begin =
             self.pizzas.queue().iter().filter(|(_, _, id)| self.lease_allows(*id) && self.has_oven_for(*id));
         let waiting: Vec<&Pizza> = may_begin.take(LOOK_AHEAD).filter_map(|(_, _, id)| self.pizzas.get(id)).collect();
@@ -101,7 +102,7 @@ impl Kitchen {
         waiting.into_iter().filter(|p| p.priority == first.priority && p.promised_at <= latest).collect()
     }
 
-    /// True if some oven may bake it. Otherwise the pizza is not begun.
+    /// Returns true if there is an oven that may bake this pizza. Otherwise, the pizza is not started.
     fn has_oven_for(&self, id: PizzaId) -> bool {
         let recipe = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe));
         let mut ovens = self.devices.values().filter(|d| d.facts.can(Action::Bake));
@@ -117,14 +118,14 @@ impl Kitchen {
         for pizza in waiting {
             let robot = robots.iter().position(|r| !pizza.failed_on.contains(&r.device)).unwrap_or(0);
             let Some(recipe) = self.recipes.get(&pizza.recipe) else { continue };
-            // The same recipe on the same robot comes through in the same way.
+            // Pizzas with the same recipe on the same robot have the same passage.
             let known = passages.iter().find(|(r, n, ..)| std::ptr::eq(*r, recipe) && *n == robot);
             let (passage, begin_in) = match known {
                 Some((.., passage, begin_in)) => (*passage, *begin_in),
                 None => {
                     let (mean_ms, p90_ms) = self.prep_ms(recipe, &robots[robot].device);
-                    let wish = Wish { recipe, ready_at: plan.now + mean_ms, load_ms: recipe.transfer_ms };
-                    let passage = plan.passage(wish, slot, shortest)?;
+                    let request = PassageRequest { recipe, ready_at: plan.now + mean_ms, load_ms: recipe.transfer_ms };
+                    let passage = plan.passage(request, slot, shortest)?;
                     let begin_in = passage.load_at.saturating_sub(plan.now + p90_ms + AHEAD_MS);
                     passages.push((recipe, robot, passage, begin_in));
                     (passage, begin_in)
@@ -140,7 +141,8 @@ impl Kitchen {
         best.map(|(_, choice)| choice)
     }
 
-    /// So long nothing needs to be begun, whatever it is: the next slot is not free yet when the slowest is prepared.
+    /// Returns the time for which no pizza needs to be started, because even the slowest one would be ready before the next slot
+    /// is free. Returns None if a pizza may be needed now.
     fn idle_until_needed(&self, plan: &Plan<'_>, waiting: &[&Pizza], robots: &[Place]) -> Option<Millis> {
         let free_at = plan.slots[plan.next_slot()?].free_at;
         let slowest = waiting.iter().filter_map(|p| self.recipes.get(&p.recipe)).max_by_key(|r| r.prep_ms)?;

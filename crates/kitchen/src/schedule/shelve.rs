@@ -1,4 +1,4 @@
-//! Onto the shelf when another pizza would burn meanwhile, and back from it when nobody is waiting.
+//! Puts a pizza on a shelf if another one would burn while this one is being finished, and fetches it once a robot has time.
 
 use crate::ids::{DeviceId, Millis};
 use crate::outbox::Params;
@@ -8,7 +8,8 @@ use crate::report::Job;
 use crate::{Action, Device, Kitchen};
 
 impl Kitchen {
-    /// Puts a pizza down if its robot can save another one by that. False if it is to be finished.
+    /// Puts a pizza on a shelf if its robot can then save another one from burning. Returns false if the pizza should be finished
+    /// instead.
     pub(super) fn shelve(&mut self, pizza: &Pizza, gripper: &Place, recipe: &Recipe) -> bool {
         let able = self.devices.get(&gripper.device).is_some_and(|d| d.facts.can(Action::Shelve));
         if !able || !self.saves_another(&gripper.device, pizza, recipe) {
@@ -21,7 +22,7 @@ impl Kitchen {
         true
     }
 
-    /// A pizza in an oven would burn while this one is finished, and not while it is put down.
+    /// Returns true if a pizza in an oven would burn while this one is being finished, but not while it is being put down.
     fn saves_another(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
         let now = self.meta.now;
         let finish_ms = self.pace(robot, Action::Finish, &recipe.id).p90_ms(recipe.finish_ms);
@@ -36,7 +37,7 @@ impl Kitchen {
         })
     }
 
-    /// Robots that nobody waits for take pizzas from the shelf, to finish them.
+    /// Fetches pizzas from the shelves, using idle robots that no other pizza needs.
     pub(super) fn fetch_shelved(&mut self) {
         for id in self.shelved() {
             let Some(pizza) = self.pizzas.get(&id).cloned() else { continue };

@@ -1,4 +1,4 @@
-//! Out of the oven, and finished.
+//! Takes pizzas out of the ovens and finishes them.
 
 use crate::ids::DeviceId;
 use crate::outbox::Params;
@@ -8,11 +8,12 @@ use crate::report::{AttemptId, Job, TaskId};
 use crate::{Action, Device, Kitchen};
 
 impl Kitchen {
-    /// What an after-oven robot holds, and no verdict keeps, is finished there, or put down where that saves another one.
+    /// Finishes pizzas in the grippers of after-oven robots, unless they are waiting for a verdict. If another pizza would burn
+    /// in the meantime, the pizza is put on a shelf instead.
     pub(super) fn finish_unloaded(&mut self) {
         for pizza in self.in_state(PizzaState::Unloaded) {
             let Some(place) = pizza.place().cloned() else { continue };
-            if pizza.gate.is_some() || !self.lane_rests(&place, pizza.id) {
+            if pizza.gate.is_some() || !self.lane_is_ready(&place, pizza.id) {
                 continue;
             }
             let Some(recipe) = self.recipe_of(&pizza) else { continue };
@@ -26,8 +27,8 @@ impl Kitchen {
         }
     }
 
-    /// Baked pizzas leave the oven, the first to burn first, by the robot that was reserved or by another that is free. What can't be saved
-    /// any more comes last.
+    /// Takes baked pizzas out of the ovens, starting with the one that would burn first. Pizzas that can no longer be saved come
+    /// last.
     pub(super) fn unload_baked(&mut self) {
         let mut baked = self.in_state(PizzaState::Baked);
         baked.sort_by_key(|p| (self.is_doomed(p), p.burn_at, p.id));
@@ -45,8 +46,9 @@ impl Kitchen {
         }
     }
 
-    /// Who takes a pizza out: the robot that was reserved, or another one that is free and not needed elsewhere until it is done.
-    /// One that is needed elsewhere comes last: what is baked burns before what still bakes.
+    /// Returns the robot that takes a pizza out: the reserved one if it is free, or else a free robot that no other pizza needs
+    /// in the meantime. If all free robots are needed, returns one of them anyway, because a baked pizza burns sooner than one
+    /// that is still baking.
     fn unloader(&self, pizza: &Pizza, recipe: &Recipe) -> Option<Place> {
         let gripper = |d: &Device| {
             let able = self.may_begin(d) && d.facts.can(Action::Unload);
@@ -63,7 +65,7 @@ impl Kitchen {
         unneeded.into_iter().chain(needed).next()
     }
 
-    /// Another pizza would burn if this robot took care of this one first.
+    /// Returns true if another pizza could burn because the robot handles `pizza` first.
     pub(super) fn is_needed_elsewhere(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
         let busy_ms = self.expected_ms(robot, Action::Unload, recipe.transfer_ms)
             + self.pace(robot, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);

@@ -1,5 +1,5 @@
-//! What must hold after every entry. Each invariant of the failure catalogue that concerns the state is a named function here;
-//! tests and simulations run them all after each entry.
+//! Invariants: conditions that must hold after every log entry. Tests and simulations check them after each entry. Each invariant
+//! in the failure catalogue (docs/develop/reliability.md) that concerns the state has its own function here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,13 +9,13 @@ use crate::pizza::{Custody, PizzaState, Place};
 use crate::report::{Job, TaskId};
 use crate::{Kitchen, PizzaId};
 
-/// One invariant: Err says what is wrong.
+/// An invariant. The error describes the violation.
 pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 
-/// The one that builds all indexes anew.
+/// Name of the expensive invariant, which rebuilds all indexes.
 pub const DEAR: &str = "derived indexes follow the rows";
 
-/// All of them, with their names.
+/// All invariants with their names.
 pub const ALL: [(&str, Invariant); 12] = [
     ("a pizza has at most one custodian", one_custodian),
     ("a lane has at most one pizza", one_pizza_per_lane),
@@ -23,20 +23,20 @@ pub const ALL: [(&str, Invariant); 12] = [
     ("no device works on two attempts of one lane", one_attempt_per_lane),
     ("an item has exactly one open pizza, the present generation", one_pizza_per_item),
     ("nothing is loaded without a reserved exit", exit_before_entry),
-    ("nothing that stayed in its oven too long goes to a guest", nothing_burnt_goes_on),
+    ("nothing that stayed in its oven too long goes to a guest", no_burnt_pizza_continues),
     ("blocked lanes and open attempts agree", lanes_and_attempts_agree),
     ("the outbox instructs only what is open", outbox_is_live),
-    (DEAR, indexes_follow),
+    (DEAR, indexes_match_rows),
     ("orders in the state are open", orders_are_open),
     ("tokens have ids, names and hashes of their own", tokens_differ),
 ];
 
-/// Checks every invariant. Err names the first that does not hold.
+/// Checks every invariant. The error names the first one that is violated.
 pub fn check(kitchen: &Kitchen) -> Result<(), String> {
     ALL.iter().try_for_each(|(name, holds)| holds(kitchen).map_err(|why| format!("{name}: {why}")))
 }
 
-/// The same without the dear one: for whoever looks after every entry while others wait.
+/// Checks every invariant except the expensive one. This is fast enough to run after each entry while clients are waiting.
 pub fn check_often(kitchen: &Kitchen) -> Result<(), String> {
     let mut cheap = ALL.iter().filter(|(name, _)| *name != DEAR);
     cheap.try_for_each(|(name, holds)| holds(kitchen).map_err(|why| format!("{name}: {why}")))
@@ -125,7 +125,7 @@ fn exit_before_entry(k: &Kitchen) -> Result<(), String> {
     Ok(())
 }
 
-fn nothing_burnt_goes_on(k: &Kitchen) -> Result<(), String> {
+fn no_burnt_pizza_continues(k: &Kitchen) -> Result<(), String> {
     let is_late =
         |p: &&crate::Pizza| p.left_oven_at.zip(p.burn_at).is_some_and(|(left_at, burns_at)| left_at > burns_at);
     match k.pizzas.values().filter(|p| p.state != PizzaState::Unloading).find(is_late) {
@@ -171,7 +171,7 @@ fn outbox_is_live(k: &Kitchen) -> Result<(), String> {
     Ok(())
 }
 
-fn indexes_follow(k: &Kitchen) -> Result<(), String> {
+fn indexes_match_rows(k: &Kitchen) -> Result<(), String> {
     let again = Kitchen::from_rows(k.rows()).map_err(|e| e.to_string())?;
     if again.pizzas != k.pizzas {
         return Err("the pizzas' indexes differ from what the rows give".to_owned());
@@ -196,7 +196,7 @@ fn orders_are_open(k: &Kitchen) -> Result<(), String> {
     }
 }
 
-/// Two tokens of one hash would make it a matter of order whose request it is.
+/// Checks that no two tokens have the same hash. Otherwise, it would be unclear who sent a request.
 fn tokens_differ(k: &Kitchen) -> Result<(), String> {
     let mut hashes: BTreeSet<&str> = BTreeSet::new();
     for (id, token) in k.tokens.iter() {

@@ -1,4 +1,4 @@
-//! The state as a whole: its tables and rows, what others may read, and what must always hold.
+//! The state as a whole: its tables and rows, its invariants, and read access for other crates.
 
 pub mod invariants;
 pub mod restored;

@@ -1,8 +1,9 @@
-//! The kitchen of a copy, as another incarnation goes on with it. Not part of apply: it happens once, while no replica runs.
+//! Turns the state from a backup into the first state of a new incarnation. This is not part of `apply`: it runs once, while all
+//! replicas are stopped.
 //!
-//! What was done since the copy was taken is not known here, and devices remember it under the names of then. So everything that has not
-//! ended gets a new name and begins anew: an order a new number, and each of its pizzas that was not packed is made from the beginning. What lies
-//! in grippers and ovens belongs to nobody then, and is thrown away like all that nobody knows (`clearing`).
+//! The backup does not contain the work done since it was made, but the devices still remember the IDs of that work. All
+//! unfinished work therefore gets new IDs and starts again. Each open order gets a new number, and each of its unpacked pizzas is
+//! made from the beginning. The pizzas left in grippers and ovens no longer belong to an order, and are thrown away (`clearing`).
 
 use std::collections::BTreeMap;
 
@@ -11,12 +12,12 @@ use crate::pizza::Spoiled;
 use crate::rows::BadRow;
 use crate::{Epoch, InCharge, Kitchen, Pizza, PizzaId, PizzaState};
 
-/// So many discards can't have been numbered since the copy.
+/// How many numbers to skip after the last discard in the backup. There can't have been more discards since the backup was made.
 const DISCARDS_AHEAD: u32 = 1 << 20;
 
 impl Kitchen {
-    /// The same kitchen as a later incarnation, whose log goes on behind `index`. Names up to there must be new: the open orders take the last of
-    /// them.
+    /// Returns the first state of a new incarnation whose log continues after `index`. The open orders are renumbered so that the
+    /// last one gets the number `index`. The first of these numbers must be higher than the last index of the old log.
     pub fn restored(mut self, incarnation: u32, index: u64) -> Result<Self, BadRow> {
         let node = self.meta.in_charge.map_or(0, |c| c.node);
         self.meta.in_charge = Some(InCharge { node, epoch: Epoch::new(incarnation, index), since: self.meta.now });
@@ -29,15 +30,16 @@ impl Kitchen {
         old.keys().for_each(|id| drop(self.pizzas.remove(*id)));
         let first = index - orders.len() as u64 + 1;
         for (order, number) in orders.into_iter().zip(first..) {
-            self.begin_anew(order, number, &mut old);
+            self.restart_order(order, number, &mut old);
         }
         let open = self.pizzas.values().filter(|p| p.state != PizzaState::Packed).count();
         self.meta.open_pizzas = open as u32;
-        // What is derived is made anew with the rows.
+        // Load the state from its own rows, which rebuilds everything that is derived from them.
         Self::from_rows(self.rows())
     }
 
-    /// No attempt, instruction, question or lane of the old time means anything any more.
+    /// Removes all attempts, instructions and incidents, and the state of each lane, because they have no meaning in the new
+    /// incarnation.
     fn forget_work(&mut self) {
         self.attempts.clear();
         self.outbox.clear();
@@ -45,29 +47,29 @@ impl Kitchen {
         self.devices.forget_work();
     }
 
-    fn begin_anew(&mut self, mut order: Order, number: u64, old: &mut BTreeMap<PizzaId, Pizza>) {
+    fn restart_order(&mut self, mut order: Order, number: u64, old: &mut BTreeMap<PizzaId, Pizza>) {
         order.number = number;
         order.status = crate::OrderStatus::Accepted;
         for item in 0..order.pizzas.len() {
-            let Some(was) = old.remove(&order.pizzas[item]) else { continue };
-            let id = PizzaId { order: number, ..was.id };
+            let Some(previous) = old.remove(&order.pizzas[item]) else { continue };
+            let id = PizzaId { order: number, ..previous.id };
             order.pizzas[item] = id;
-            if was.state == PizzaState::Packed {
-                self.pizzas.insert(Pizza { id, ..was }, Waiting::ToBegin);
+            if previous.state == PizzaState::Packed {
+                self.pizzas.insert(Pizza { id, ..previous }, Waiting::ToBegin);
                 continue;
             }
-            let anew = Pizza::new(id, &order, was.recipe.clone(), was.work_ms, self.meta.now);
-            self.pizzas.insert(anew, Waiting::ToBegin);
-            if was.state != PizzaState::Queued {
+            let new = Pizza::new(id, &order, previous.recipe.clone(), previous.work_ms, self.meta.now);
+            self.pizzas.insert(new, Waiting::ToBegin);
+            if previous.state != PizzaState::Queued {
                 self.meta.discarded += 1;
-                order.discarded.push(self.given_up(was));
+                order.discarded.push(self.lost_pizza_record(previous));
             }
         }
         self.orders.insert(order);
     }
 
-    /// Food that was begun is on record, whatever became of it.
-    fn given_up(&self, pizza: Pizza) -> DiscardedPizza {
+    /// Returns the record of a pizza that was started before the restore and will not be finished. It is kept for food safety.
+    fn lost_pizza_record(&self, pizza: Pizza) -> DiscardedPizza {
         DiscardedPizza {
             pizza: pizza.id,
             reason: Spoiled::Lost,

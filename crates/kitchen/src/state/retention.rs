@@ -1,35 +1,36 @@
-//! What the archive lets go: the oldest orders and food-safety records, when there are more than the site keeps. Since rules 2.
+//! Deletes the oldest orders and food-safety records from the archive if there are more than the site's settings allow. Since
+//! rules version 2.
 //!
-//! By count and not by age: a count bounds the disk, needs no clock, and no clock that jumped can empty the archive. A few go with each entry, so
-//! that a site that keeps less from now on does not stop the kitchen.
+//! The limits are numbers of rows, not ages. They bound the disk usage and do not depend on a clock, so a clock that jumps can't
+//! empty the archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
 
 use crate::food_safety;
 use crate::order::{archive_key, archive_number_key, number_of};
 use crate::rows::Row;
 use crate::{Archive, Kitchen, OrderId, Rules};
 
-/// So many of each go with one entry.
-const AT_ONCE: usize = 4;
+/// One log entry deletes at most this many orders and this many records.
+const DELETED_MAX: usize = 4;
 
 impl Kitchen {
-    /// Lets go of what is too much.
-    pub(crate) fn let_go(&mut self, archive: &dyn Archive) {
+    /// Deletes the oldest orders and records if there are too many, but only a few at a time.
+    pub(crate) fn apply_retention_limits(&mut self, archive: &dyn Archive) {
         if self.rules() < Rules::RETENTION {
             return;
         }
-        for _ in 0..AT_ONCE {
-            self.let_go_of_an_order(archive);
-            self.let_go_of_a_record();
+        for _ in 0..DELETED_MAX {
+            self.delete_oldest_order(archive);
+            self.delete_oldest_record();
         }
     }
 
-    fn let_go_of_an_order(&mut self, archive: &dyn Archive) {
+    fn delete_oldest_order(&mut self, archive: &dyn Archive) {
         let max = self.settings().archive_orders_max;
         let kept = self.meta.ended.iter().sum::<u64>() - self.meta.orders_let_go;
         if max == 0 || kept <= u64::from(max) {
             return;
         }
-        // What this very entry archives is not there yet, and is never the oldest.
+        // The order that this entry archives is not in the archive yet, but it is never the oldest.
         let Some((key, id)) = archive.next(&archive_number_key(self.meta.orders_let_go_upto)) else { return };
         let Some(number) = number_of(&key) else { return };
         self.meta.orders_let_go += 1;
@@ -39,7 +40,7 @@ impl Kitchen {
         self.scratch.archive.extend(id.map(|id| Row { key: archive_key(&id), value: None }));
     }
 
-    fn let_go_of_a_record(&mut self) {
+    fn delete_oldest_record(&mut self) {
         let max = self.settings().food_safety_records_max;
         let chain = &mut self.meta.food;
         if max == 0 || chain.records - chain.let_go <= u64::from(max) {

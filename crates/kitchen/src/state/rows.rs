@@ -1,6 +1,7 @@
-//! The kitchen as keyed rows, and back: what RocksDB keeps and what a snapshot holds.
+//! Converts the kitchen's state to rows with keys, and back. RocksDB and snapshots store these rows.
 //!
-//! A row is a version byte and MessagePack with names, so that a later release can read it and a wrong type can't.
+//! A value consists of a version byte and MessagePack with field names. Later releases can therefore read it, and a value of the
+//! wrong type is rejected.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -11,31 +12,34 @@ use serde::{Deserialize, Serialize};
 use crate::table::Stored;
 use crate::{Kitchen, Rules};
 
-/// Version of the rows' encoding.
+/// Version of the encoding.
 const VERSION: u8 = 1;
 
-/// One row of the state: None deletes it.
+/// Maximum nesting depth when decoding. The kitchen's own data has fewer than 20 levels.
+const DEPTH_MAX: usize = 200;
+
+/// A row to be written, or to be deleted if `value` is None.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    /// Sorts like the thing it names.
+    /// A prefix that identifies the table, followed by the encoded key.
     pub key: Vec<u8>,
-    /// A version byte and MessagePack with names.
+    /// A version byte and MessagePack with field names.
     pub value: Option<Vec<u8>>,
 }
 
-/// The archive of finished orders, as the kitchen asks for it. The same on all replicas at the same index.
+/// Read access to the archive. All replicas have the same archive at the same log index.
 pub trait Archive {
-    /// The archived row of this key, as an earlier `Applied::archive` wrote it.
+    /// Returns the value of the archived row with this key.
     fn get(&self, key: &[u8]) -> Option<Vec<u8>>;
 
-    /// The first archived row behind this key, with its own.
+    /// Returns the key and the value of the first archived row after this key.
     fn next(&self, after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)>;
 }
 
-/// Rows in memory, for simulations and tests: an archive, or what was written of the state.
+/// Rows of an archive or of a saved state, in memory. For simulations and tests.
 pub type InMemory = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// Changes rows in memory as an entry did.
+/// Applies the changes from a log entry to rows in memory.
 pub fn write(archive: &mut InMemory, rows: &[Row]) {
     for Row { key, value } in rows {
         match value {
@@ -56,17 +60,16 @@ impl Archive for InMemory {
     }
 }
 
-/// Why rows can't be loaded.
+/// The reason why a row can't be loaded.
 #[derive(Debug, thiserror::Error)]
 #[error("row {key} can't be read: {why}")]
 pub struct BadRow {
-    /// The first characters of the key, with bytes that are no text escaped.
+    /// First characters of the key, with non-printable bytes escaped.
     pub key: String,
-    /// What is wrong.
     pub why: String,
 }
 
-/// Which table a row belongs to: its first byte.
+/// The table that contains a row. The first byte of the row's key identifies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RowKey {
     Meta,
@@ -120,44 +123,52 @@ impl RowKey {
     }
 }
 
-/// A value as a row holds it.
+/// Encodes a value for a row.
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let mut bytes = vec![VERSION];
-    rmp_serde::encode::write_named(&mut bytes, value).expect("the kitchen's types encode into memory");
+    rmp_serde::encode::write_named(&mut bytes, value).expect("the kitchen's types can be encoded");
     bytes
 }
 
-/// A value from a row.
+/// Decodes a value from a row.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     match bytes.split_first() {
-        Some((&VERSION, body)) => rmp_serde::from_slice(body).map_err(|e| e.to_string()),
+        Some((&VERSION, body)) => from_message_pack(body).map_err(|e| e.to_string()),
         Some((version, _)) => Err(format!("it has version {version}, this release reads {VERSION}")),
         None => Err("it is empty".to_owned()),
     }
 }
 
+/// Decodes MessagePack. Deeply nested input is rejected, because each level uses stack space, and a stack overflow would crash
+/// the process.
+pub fn from_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, rmp_serde::decode::Error> {
+    let mut deserializer = rmp_serde::Deserializer::from_read_ref(bytes);
+    deserializer.set_max_depth(DEPTH_MAX);
+    T::deserialize(&mut deserializer)
+}
+
 fn key<K: Serialize>(table: RowKey, key: &K) -> Vec<u8> {
     let mut bytes = vec![table.byte()];
-    rmp_serde::encode::write_named(&mut bytes, key).expect("the kitchen's keys encode into memory");
+    rmp_serde::encode::write_named(&mut bytes, key).expect("the kitchen's keys can be encoded");
     bytes
 }
 
-/// The key of the row that says which rules hold.
+/// Returns the key of the first row, which contains the rules version.
 pub fn meta_key() -> Vec<u8> {
     key(RowKey::Meta, &0u8)
 }
 
-/// The rules that hold, from that row. A kitchen without it has just begun.
+/// Reads the rules version that is in force from the first row. A new kitchen does not have this row yet.
 pub fn rules_in(meta: Option<&[u8]>) -> Result<Rules, String> {
     #[derive(Deserialize)]
-    struct Said {
+    struct RulesField {
         #[serde(default)]
         rules: Rules,
     }
-    meta.map_or(Ok(Rules::FIRST), |meta| decode::<Said>(meta).map(|said| said.rules))
+    meta.map_or(Ok(Rules::FIRST), |meta| decode::<RulesField>(meta).map(|meta| meta.rules))
 }
 
-/// Calls a macro for every table with its row key.
+/// Calls a macro with each table and its row key.
 macro_rules! each_table {
     ($do:ident) => {
         $do!(Settings, settings);
@@ -176,12 +187,13 @@ macro_rules! each_table {
 }
 
 impl Kitchen {
-    /// The row that every entry changes. It is not among `Applied::rows`: who writes many entries at once writes its last state alone.
+    /// Returns the first row, which every entry changes. `Applied::rows` does not contain it, so that it is written only once per
+    /// batch of entries.
     pub fn first_row(&self) -> Row {
         Row { key: meta_key(), value: Some(encode(&self.meta)) }
     }
 
-    /// The other rows that the last entry touched.
+    /// Returns the other rows that the last entry changed.
     pub(crate) fn drain_rows(&mut self) -> Vec<Row> {
         let mut rows = Vec::new();
         macro_rules! drain {
@@ -195,7 +207,7 @@ impl Kitchen {
         rows
     }
 
-    /// Every row: what a snapshot holds.
+    /// Returns all rows, in the form in which snapshots store them.
     pub fn rows(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
         let mut rows = vec![(meta_key(), encode(&self.meta))];
         macro_rules! list {
@@ -208,11 +220,11 @@ impl Kitchen {
         rows
     }
 
-    /// The kitchen that these rows describe.
+    /// Builds a kitchen from its rows.
     pub fn from_rows(rows: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)>) -> Result<Self, BadRow> {
         let mut kitchen = Self::default();
         for (key, value) in rows {
-            // A damaged key may have any length.
+            // A damaged key can have any length.
             let named = || key.escape_ascii().take(200).map(char::from).collect();
             kitchen.load_row(&key, &value).map_err(|why| BadRow { key: named(), why })?;
         }
@@ -226,7 +238,7 @@ impl Kitchen {
         macro_rules! load {
             ($table:ident, $field:ident) => {
                 if table == RowKey::$table {
-                    let k = rmp_serde::from_slice(rest).map_err(|e| e.to_string())?;
+                    let k = from_message_pack(rest).map_err(|e| e.to_string())?;
                     self.$field.stored().load(k, decode(value)?);
                 }
             };
@@ -238,7 +250,7 @@ impl Kitchen {
         Ok(())
     }
 
-    /// Makes the derived indexes anew.
+    /// Rebuilds the derived indexes.
     fn derive(&mut self) {
         for pizza in self.pizzas.keys().copied().collect::<Vec<_>>() {
             self.index_pizza(pizza);

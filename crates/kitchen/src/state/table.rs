@@ -1,12 +1,12 @@
-//! A table of rows that remembers which of them changed, so that a commit writes those and no others.
+//! A table of rows that tracks its changes, so that a commit writes only the changed rows.
 //!
-//! Every change goes through here: what is not marked is not written, and a test after each entry rebuilds the kitchen
-//! from its written rows to see that nothing was missed.
+//! All changes must go through this type, because a change that it does not track would not be written. To detect such changes, a
+//! test rebuilds the kitchen from the written rows after each log entry.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeBounds;
 
-/// Rows by key, and the keys touched since the last `drain_touched`.
+/// Rows by key, and the keys changed since the last `drain_touched`.
 #[derive(Clone, Debug)]
 pub struct Table<K, V> {
     rows: BTreeMap<K, V>,
@@ -19,7 +19,7 @@ impl<K: Ord, V> Default for Table<K, V> {
     }
 }
 
-/// Two tables are equal when their rows are; what was touched is a matter of writing.
+/// Compares the rows, but not which of them were changed.
 impl<K: Ord, V: PartialEq> PartialEq for Table<K, V> {
     fn eq(&self, other: &Self) -> bool {
         self.rows == other.rows
@@ -29,12 +29,11 @@ impl<K: Ord, V: PartialEq> PartialEq for Table<K, V> {
 impl<K: Ord, V: Eq> Eq for Table<K, V> {}
 
 impl<K: Ord + Clone, V> Table<K, V> {
-    /// The row of this key.
     pub fn get(&self, key: &K) -> Option<&V> {
         self.rows.get(key)
     }
 
-    /// The row of this key, to be changed: it counts as touched.
+    /// Returns a mutable reference to a row, and marks the row as changed.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let row = self.rows.get_mut(key)?;
         self.touched.insert(key.clone());
@@ -47,60 +46,55 @@ impl<K: Ord + Clone, V> Table<K, V> {
         self.rows.insert(key, row);
     }
 
-    /// Removes all rows.
     pub fn clear(&mut self) {
         self.touched.extend(self.rows.keys().cloned());
         self.rows.clear();
     }
 
-    /// Takes a row out.
     pub fn remove(&mut self, key: &K) -> Option<V> {
         let row = self.rows.remove(key)?;
         self.touched.insert(key.clone());
         Some(row)
     }
 
-    /// Puts a row back that was written before: not touched.
+    /// Adds a row from storage, without marking it as changed.
     pub fn load(&mut self, key: K, row: V) {
         self.rows.insert(key, row);
     }
 
-    /// True when there is such a row.
     pub fn contains(&self, key: &K) -> bool {
         self.rows.contains_key(key)
     }
 
-    /// All rows in key order.
+    /// Returns all rows in key order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
         self.rows.iter()
     }
 
-    /// The rows whose keys lie in a range.
+    /// Returns the rows with keys in a range.
     pub fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = (&K, &V)> {
         self.rows.range(range)
     }
 
-    /// All keys in order.
+    /// Returns all keys in order.
     pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> {
         self.rows.keys()
     }
 
-    /// All rows without their keys.
+    /// Returns all rows in key order, without their keys.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> {
         self.rows.values()
     }
 
-    /// How many rows there are.
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// True when there is no row.
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
-    /// The touched keys, each with its row or None where it was removed.
+    /// Returns the changed keys, each with its row or with None if the row was removed, and resets all marks.
     pub fn drain_touched(&mut self) -> impl Iterator<Item = (K, Option<&V>)> {
         std::mem::take(&mut self.touched).into_iter().map(|key| {
             let row = self.rows.get(&key);
@@ -109,13 +103,10 @@ impl<K: Ord + Clone, V> Table<K, V> {
     }
 }
 
-/// For storage alone: reads and writes the rows of a table, whoever owns it.
+/// Direct access to a table, for the code that loads and writes rows. Other code must use the owner's methods.
 pub(crate) trait Stored {
-    /// What names a row.
     type Key;
-    /// A row.
     type Row;
-    /// The table itself.
     fn stored(&mut self) -> &mut Table<Self::Key, Self::Row>;
 }
 
@@ -127,7 +118,8 @@ impl<K, V> Stored for Table<K, V> {
     }
 }
 
-/// Lets a part of the kitchen own the table in its field `rows`: everybody reads it, and only methods of the part change it.
+/// Makes a struct the owner of the table in its field `rows`: all code can read the table, but only the struct's methods can
+/// change it.
 macro_rules! owns_rows {
     ($part:ident, $key:ty, $row:ty) => {
         impl std::ops::Deref for $part {

@@ -1,4 +1,4 @@
-//! What others may read of the kitchen: borrowed rows, and the few questions that leader and API ask.
+//! Read access to the kitchen for the leader and the API.
 
 use crate::feed::Outcome as FeedOutcome;
 use crate::{
@@ -7,92 +7,92 @@ use crate::{
 };
 
 impl Kitchen {
-    /// What is neither order, pizza nor device.
+    /// Returns the state that is not in a table.
     pub fn meta(&self) -> &Meta {
         &self.meta
     }
 
-    /// Open orders, by id.
+    /// Returns the open orders, by ID.
     pub fn orders(&self) -> impl DoubleEndedIterator<Item = &Order> {
         self.orders.values()
     }
 
-    /// An open order.
+    /// Returns an open order.
     pub fn order(&self, id: &OrderId) -> Option<&Order> {
         self.orders.get(id)
     }
 
-    /// Pizzas of open orders, by arrival.
+    /// Returns the pizzas of open orders, in order of arrival.
     pub fn pizzas(&self) -> impl DoubleEndedIterator<Item = &Pizza> {
         self.pizzas.values()
     }
 
-    /// A pizza of an open order.
+    /// Returns a pizza of an open order.
     pub fn pizza(&self, id: PizzaId) -> Option<&Pizza> {
         self.pizzas.get(&id)
     }
 
-    /// Devices, by id.
+    /// Returns the devices, by ID.
     pub fn devices(&self) -> impl DoubleEndedIterator<Item = &Device> {
         self.devices.values()
     }
 
-    /// Attempts that are not proven over.
+    /// Returns the attempts for which there is no proof yet that they have ended.
     pub fn attempts(&self) -> impl DoubleEndedIterator<Item = &Attempt> {
         self.attempts.values()
     }
 
-    /// An attempt that is not proven over.
+    /// Returns an attempt, unless there is proof that it has ended.
     pub fn attempt(&self, id: AttemptId) -> Option<&Attempt> {
         self.attempts.get(&id)
     }
 
-    /// What devices are told, the oldest first.
+    /// Returns the instructions that devices have not confirmed yet, oldest first.
     pub fn outbox(&self) -> impl DoubleEndedIterator<Item = &Instruction> {
         self.outbox.values()
     }
 
-    /// True while an attempt of this instruction may still run, or the instruction is still to be obeyed.
+    /// Returns true if the instruction is in the outbox or its attempt may still be running.
     pub fn is_open(&self, id: &InstructionId) -> bool {
         self.outbox.contains(id) || self.attempts.values().any(|a| a.instruction == *id)
     }
 
-    /// The menu.
+    /// Returns the menu.
     pub fn recipes(&self) -> impl DoubleEndedIterator<Item = &Recipe> {
         self.recipes.values()
     }
 
-    /// A recipe of the menu.
+    /// Returns a recipe from the menu.
     pub fn recipe(&self, id: &RecipeId) -> Option<&Recipe> {
         self.recipes.get(id)
     }
 
-    /// Incidents, open and lately decided, the oldest first.
+    /// Returns the incidents, open and recently closed, oldest first.
     pub fn incidents(&self) -> impl DoubleEndedIterator<Item = &Incident> {
         self.incidents.values()
     }
 
-    /// Devices that failed too often, the oldest first.
+    /// Returns the escalations, oldest first.
     pub fn escalations(&self) -> impl DoubleEndedIterator<Item = (&u64, &Escalation)> {
         self.escalations.iter()
     }
 
-    /// What the backend must still learn, in order.
+    /// Returns the outcomes that the backend has not acknowledged yet, in order.
     pub fn feed(&self) -> impl DoubleEndedIterator<Item = &FeedOutcome> {
         self.feed.values()
     }
 
-    /// Who may use the API, by id; ended ones included.
+    /// Returns the API tokens by ID, including expired ones.
     pub fn tokens(&self) -> impl DoubleEndedIterator<Item = &Token> {
         self.tokens.values()
     }
 
-    /// A token, ended or not.
+    /// Returns an API token, even if it has expired.
     pub fn token(&self, id: &TokenId) -> Option<&Token> {
         self.tokens.get(id)
     }
 
-    /// True when a zone stands still.
+    /// Returns true if the device, its zone or the whole kitchen is on hold.
     pub fn is_held(&self, device: &DeviceId) -> bool {
         self.devices.get(device).is_some_and(|d| d.held || self.zone_held(&d.facts.zone))
     }

@@ -1,4 +1,5 @@
-//! One try at a job on one device. It blocks the lanes that it may touch until there is proof that it is over.
+//! An attempt is one execution of a job by one device. It blocks the lanes that it may touch until there is proof that it has
+//! ended.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,95 +7,90 @@ use crate::ids::{DeviceId, Epoch, InstructionId, Millis};
 use crate::pizza::Place;
 use crate::report::AttemptId;
 
-/// How far an attempt is, as far as the kitchen knows.
+/// Progress of an attempt, as far as it is known to the kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum AttemptState {
-    /// In the outbox: the device may have it, or not. (Whether it was sent is a matter of the tenure's memory.)
+    /// In the outbox. The device may already have received the instruction. Only the node in charge knows whether it was sent.
     Planned,
-    /// The device has it and waits for a lease, or for `after`.
+    /// Accepted by the device, which is waiting for a lease or for `after`.
     Accepted,
-    /// Under way.
+    /// Running on the device.
     Running,
-    /// The device was lost: nobody knows.
+    /// In doubt: the device was lost, is stuck or is starting up.
     Unknown,
 }
 
-/// One try, not yet over.
+/// An attempt for which there is no proof yet that it has ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
-    /// Which one.
     pub id: AttemptId,
-    /// On which device.
     pub device: DeviceId,
-    /// Every lane that it may touch: its own first, then the other end of a transfer.
+    /// Lanes that it may touch: first the lane of its own device, then the other lane of a transfer.
     pub touches: Vec<Place>,
-    /// How far it is.
     pub state: AttemptState,
-    /// The instruction that started it.
+    /// Instruction that starts it.
     pub instruction: InstructionId,
-    /// The tenure that decided it: a later one must assume that it was named by a lease.
+    /// Epoch of the tenure in which it was opened. In later tenures, the kitchen must assume that a lease has listed the attempt.
     pub epoch: Epoch,
-    /// When it was decided.
+    /// Kitchen time at which it was opened.
     pub opened_at: Millis,
-    /// When the device said that it started.
+    /// Kitchen time at which it started, according to the device.
     pub started_at: Option<Millis>,
-    /// How long it should take.
+    /// Planned duration.
     pub typ_ms: Millis,
-    /// When its device stops it; None for a bake, which has no watchdog.
+    /// Watchdog: the device stops the task after this time. None for a bake, which has no watchdog.
     pub max_ms: Option<Millis>,
-    /// True when it starts by itself after another event.
+    /// True if the device starts it by itself once a condition is met (`after`).
     pub has_after: bool,
-    /// When the next thing must have been heard of it.
+    /// Kitchen time by which the device must report on it next.
     pub due_at: Option<Millis>,
-    /// Time alone proves it over (rule d of the device protocol) at this moment.
+    /// Kitchen time at which it must have ended, even if its device reports nothing (see `doubt`).
     pub proof_at: Option<Millis>,
-    /// The instruction that cancels it.
+    /// Instruction that cancels it.
     pub cancel: Option<InstructionId>,
-    /// The temperature that its device reports with its end, in tenths of a degree Celsius.
+    /// Temperature that the device reported at its end, in tenths of a degree Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// A bake: how long its pizza may stay in the oven afterwards. Since rules 3.
+    /// For a bake: how long the pizza may stay in the oven afterwards. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
-    /// When it began and ended, as reported by its device. Since rules 3.
+    /// Start and end, as reported by the device. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub times: Option<Times>,
 }
 
-/// When an attempt began and ended, in kitchen time. If not measured, the earliest possible times.
+/// Start and end of an attempt, in kitchen time. If the device did not measure a time, the earliest possible time is used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Times {
-    /// When it began.
     pub began_at: Option<Millis>,
-    /// When it ended.
     pub ended_at: Option<Millis>,
-    /// True when one of them was reported late and the device did not measure it.
+    /// True if one of these times was reported late and not measured by the device.
     pub is_estimated: bool,
 }
 
 impl Attempt {
-    /// The lane that it runs on.
+    /// Returns the lane that it runs on.
     pub fn lane(&self) -> &Place {
         &self.touches[0]
     }
 
-    /// When it ended, if that was reported; otherwise `now`.
+    /// Returns the time at which it ended, or `now` if that was not reported.
     pub fn ended_at(&self, now: Millis) -> Millis {
         self.times.and_then(|times| times.ended_at).unwrap_or(now)
     }
 }
 
-/// How an attempt ended. Each variant is a proof that it is over.
+/// How an attempt ended. An outcome exists only once there is proof that the attempt has ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// Done, and good; a camera's verdict is the code.
+    /// Completed. For an inspection, the text is the camera's verdict.
     Succeeded(String),
-    /// It ran and went wrong: the code says how.
+    /// Started and failed, with the error code.
     Failed(String),
-    /// It never moved anything: refused, expired, cancelled while it waited, or never named by a lease.
+    /// Never started, with the reason: refused, expired, cancelled while waiting, or never listed in a lease.
     NotStarted(String),
-    /// It is over, and nobody knows how far it came: a reboot, the proof by time, an operator's word.
+    /// Ended, but it is unknown how far it got. The proof is a reboot, the elapsed time or an operator's statement.
     Vanished(String),
 }
 

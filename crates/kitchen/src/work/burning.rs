@@ -1,7 +1,8 @@
-//! When a baked pizza burns, and whether it left its oven in time.
+//! Decides when a baked pizza burns, and whether it left its oven in time.
 //!
-//! Every doubt counts against the pizza: its window begins at the earliest possible end of the bake, and an oven that reports OVERDUE is
-//! believed. A good pizza that is discarded costs minutes; a burnt one could reach a guest. Since rules 3.
+//! When in doubt, the kitchen considers the pizza burnt. Its window begins at the earliest possible end of the bake, and an
+//! OVERDUE report from an oven is always believed. Discarding a good pizza costs minutes, but a burnt one could reach a customer.
+//! Since rules version 3.
 
 use crate::attempt::{Attempt, Times};
 use crate::ids::{DeviceId, Millis, PizzaId};
@@ -9,26 +10,29 @@ use crate::pizza::{Pizza, PizzaState, Spoiled};
 use crate::report::{AttemptId, Content, Job, TaskReport};
 use crate::{Kitchen, Rules};
 
-/// A report that is at most this late counts as prompt: two heartbeats, in milliseconds.
+/// Maximum delay at which a report still counts as prompt, in milliseconds: two heartbeats.
 const PROMPT_MS: Millis = 2_000;
 
-/// How long after the planned end of a bake its oven may stay silent about it before the clock decides, besides 1 % of the bake for a
-/// clock that is slow.
+/// Time after the planned end of a bake within which the oven must report the end, in milliseconds. 1% of the baking time is
+/// added in case the oven's clock is slow. After that, the kitchen assumes that the bake has ended.
 const END_REPORT_MS: Millis = 2_000;
 
-/// How long after its window a pizza that a robot is taking out is waited for: the reports of its oven and its robot may be under way.
+/// How long the kitchen waits after the end of the window if a robot is taking the pizza out, in milliseconds. In this time,
+/// delayed reports from the oven and the robot can still arrive.
 const REPORTS_MS: Millis = 1_000;
 
-/// Safety margin between leaving the oven and burning, because clocks and messages are not exact.
+/// Safety margin in milliseconds: a pizza must leave its oven at least this long before it burns, because the reported times are
+/// not exact.
 const CLOCKS_MS: Millis = 100;
 
-/// A pizza that no robot fetches is given up this long before it burns: a tenth of its window, at most one second.
+/// Returns the safety margin for a baked pizza that no robot is taking out: a tenth of its window, but at most one second. The
+/// pizza is discarded this long before the end of its window.
 fn margin_ms(window_ms: Millis) -> Millis {
     (window_ms / 10).min(1_000)
 }
 
 impl Kitchen {
-    /// True once doubt counts against the food.
+    /// Returns true under rules version 3 and later, which discard food in case of doubt.
     pub(crate) fn errs_on_the_safe_side(&self) -> bool {
         self.rules() >= Rules::SAFE_FOOD
     }
@@ -37,9 +41,9 @@ impl Kitchen {
     pub(super) fn note_times(&mut self, task: &TaskReport) {
         let Some(ages) = task.ages.filter(|_| self.errs_on_the_safe_side()) else { return };
         let (now, floor) = (self.meta.now, self.earliest_start(task.attempt));
-        let is_new_count = self.pizzas.get(&task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
+        let is_unmeasured = self.pizzas.get(&task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
         let Some(attempt) = self.attempts.get_mut(&task.attempt) else { return };
-        let mut times = attempt.times.filter(|_| !is_new_count).unwrap_or_default();
+        let mut times = attempt.times.filter(|_| !is_unmeasured).unwrap_or_default();
         for (known, age_ms) in [(&mut times.began_at, ages.began_ms), (&mut times.ended_at, ages.ended_ms)] {
             let Some(age_ms) = age_ms.filter(|_| known.is_none()) else { continue };
             *known = Some(now.saturating_sub(age_ms).max(floor));
@@ -48,8 +52,8 @@ impl Kitchen {
         attempt.times = Some(times);
     }
 
-    /// A task begins after its instruction was decided, and a bake after that of its load. Where nobody measured how long the kitchen
-    /// stood still, its own times say nothing.
+    /// Returns the earliest possible start of a task: when its attempt was opened, or for a bake, when the pizza's load was
+    /// opened. Returns 0 after a downtime of unknown length, because the kitchen's own times can't be used then.
     fn earliest_start(&self, id: AttemptId) -> Millis {
         let pizza = self.pizzas.get(&id.task.pizza);
         if pizza.is_some_and(|p| p.unmeasured) {
@@ -63,7 +67,8 @@ impl Kitchen {
         loaded_at.or_else(|| self.attempts.get(&id).map(|a| a.opened_at)).unwrap_or(0)
     }
 
-    /// When a bake ended, at the earliest, and when its pizza burns. Without an attempt the clock decides.
+    /// Returns the earliest possible end of a bake, and the time at which the pizza burns. Without an attempt, the planned end is
+    /// used.
     pub(super) fn window_after(&self, id: PizzaId, ended: Option<&Attempt>) -> (Millis, Millis) {
         let (now, pizza) = (self.meta.now, self.pizzas.get(&id));
         let by_recipe = pizza.and_then(|p| self.recipes.get(&p.recipe)).map_or(0, |recipe| recipe.window_ms);
@@ -78,15 +83,15 @@ impl Kitchen {
         (end, end + instructed.unwrap_or(by_recipe))
     }
 
-    /// When the clock ends a bake whose oven says nothing of its end.
+    /// Returns the time from which the kitchen assumes that a bake has ended, even if the oven has not reported the end.
     pub(super) fn bake_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         let bake = self.attempts.latest(pizza.id, Job::Bake);
         let grace_ms = bake.map_or(0, |bake| bake.typ_ms / 100 + END_REPORT_MS);
         pizza.bake_end.map(|end| end + if self.bakes_unseen(pizza) { 0 } else { grace_ms })
     }
 
-    /// When a baked pizza is given up if it stays where it is. None once it has left its oven, and while a robot that may have taken it out
-    /// has not reported to the node in charge.
+    /// Returns the time at which a baked pizza is discarded if it is still in its oven. Returns None if it has left the oven, or
+    /// if a robot that may have taken it out has not yet reported to the current node in charge.
     pub(super) fn burn_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         if !self.errs_on_the_safe_side() {
             return pizza.burn_at;
@@ -99,14 +104,14 @@ impl Kitchen {
         Some(if is_fetched { burns_at + REPORTS_MS } else { burns_at - margin_ms(window_ms) })
     }
 
-    /// True if no robot can take a baked pizza out in time any more.
+    /// Returns true if no robot can take a baked pizza out before it burns.
     pub(crate) fn is_doomed(&self, pizza: &Pizza) -> bool {
         let transfer_ms = self.recipes.get(&pizza.recipe).map_or(0, |recipe| recipe.transfer_ms);
         let out_at = self.meta.now + transfer_ms / 2;
         self.errs_on_the_safe_side() && pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
     }
 
-    /// An oven has reported what its slots hold: notes which pizzas a robot has taken out.
+    /// Records which pizzas have left an oven, according to its latest report.
     pub(crate) fn note_emptied_slots(&mut self, oven: &DeviceId) {
         if !self.errs_on_the_safe_side() {
             return;
@@ -117,12 +122,13 @@ impl Kitchen {
             };
             let is_inside = self.lane(&slot).is_some_and(|lane| lane.content == Some(Content::Pizza(id)));
             let now = self.meta.now;
-            let pizza = self.pizzas.get_mut(&id).expect("it was there a line ago");
+            let pizza = self.pizzas.get_mut(&id).expect("it was looked up above");
             pizza.left_oven_at = if is_inside { None } else { pizza.left_oven_at.or(Some(now)) };
         }
     }
 
-    /// True if a pizza that a robot has taken out may have burnt before. Oven and robot both report a time; each can only be late.
+    /// Returns true if a pizza may have burnt before a robot took it out. The times reported by the oven and by the robot can
+    /// only be too late, so the earlier one is used.
     pub(super) fn left_too_late(&self, id: PizzaId, unload: &Attempt) -> bool {
         let Some(pizza) = self.pizzas.get(&id).filter(|_| self.errs_on_the_safe_side()) else { return false };
         let robot_says = unload.ended_at(self.meta.now);
@@ -130,8 +136,8 @@ impl Kitchen {
         pizza.burn_at.is_some_and(|burns_at| left_at + CLOCKS_MS > burns_at)
     }
 
-    /// An oven reports that pizzas stayed in it for too long. This overrides the kitchen's own times.
-    pub(crate) fn believe_overdue(&mut self, oven: &DeviceId, named: &[PizzaId]) {
+    /// Discards pizzas that an oven reports as overdue, even if they are not late according to the kitchen's own times.
+    pub(crate) fn discard_reported_overdue(&mut self, oven: &DeviceId, named: &[PizzaId]) {
         let is_meant = |p: &Pizza| match p.state {
             PizzaState::Baked | PizzaState::Unloading => named.is_empty() || named.contains(&p.id),
             PizzaState::Baking => named.contains(&p.id),
@@ -145,11 +151,12 @@ impl Kitchen {
     }
 }
 
-/// The end of a bake as its device measured it, or as it follows from the start: whichever is earlier.
+/// Returns the earliest possible end of a bake: the reported end or the end calculated from its start, whichever is earlier.
 fn earliest_end(bake: &Attempt, now: Millis) -> Millis {
     let Times { began_at, ended_at, is_estimated } = bake.times.unwrap_or_default();
     let reported = ended_at.filter(|_| !is_estimated).unwrap_or(now);
-    // The kitchen's own time of the start is of no use if nobody measured how long it stood still afterwards.
+    // After a downtime of unknown length, the kitchen's own start time is too late. The oven's start time is then the earlier
+    // one.
     let planned = bake.started_at.into_iter().chain(began_at).min().map(|began| began + bake.typ_ms);
     planned.map_or(reported, |planned| planned.min(reported))
 }

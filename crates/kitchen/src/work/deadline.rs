@@ -1,4 +1,5 @@
-//! Deadlines are state: the leader proposes that some are due, and apply decides which.
+//! Deadlines. They are part of the state. When a deadline has passed, the leader proposes `DeadlinesDue`, and `apply` determines
+//! which one it was.
 
 use crate::attempt::AttemptState;
 use crate::command::{Life, Reply};
@@ -8,7 +9,7 @@ use crate::refusal::Refusal;
 use crate::report::{AttemptId, Job};
 use crate::{Attempt, Device, Kitchen};
 
-/// Something that happens when its time has come.
+/// An action that is due at a certain time.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Due {
     Attempt(AttemptId),
@@ -26,12 +27,12 @@ enum Due {
 }
 
 impl Kitchen {
-    /// The earliest moment at which some deadline is due, in kitchen time. The leader proposes `DeadlinesDue` then.
+    /// Returns the earliest deadline, in kitchen time. The leader proposes `DeadlinesDue` at that time.
     pub fn next_deadline(&self) -> Option<Millis> {
         self.deadlines().into_iter().map(|(at, _)| at).min()
     }
 
-    pub(crate) fn meet_deadlines(&mut self) -> Result<Reply, Refusal> {
+    pub(crate) fn handle_deadlines(&mut self) -> Result<Reply, Refusal> {
         let now = self.meta.now;
         let mut due = self.deadlines();
         due.retain(|(at, _)| *at <= now);
@@ -40,12 +41,13 @@ impl Kitchen {
             return Ok(Reply::Unchanged);
         }
         for (_, due) in due {
-            self.meet(due);
+            self.handle_due(due);
         }
         Ok(Reply::Done)
     }
 
-    /// All deadlines. Pizzas that wait in the queue have none, so this grows with the devices and not with the orders.
+    /// Returns all deadlines. Pizzas in the queue have none, so the number of deadlines depends on the number of devices and not
+    /// on the number of orders.
     fn deadlines(&self) -> Vec<(Millis, Due)> {
         let mut all = Vec::new();
         self.attempts.values().for_each(|a| attempt_deadlines(a, &mut all));
@@ -64,7 +66,7 @@ impl Kitchen {
         all
     }
 
-    /// An instruction that no attempt keeps alive ends with its time to live.
+    /// Returns true if no attempt needs the instruction any more. It is then removed at the end of its time to live.
     fn is_dead_letter(&self, instruction: &crate::Instruction) -> bool {
         match &instruction.op {
             crate::Op::Start(task) => !self.attempts.contains(&task.attempt),
@@ -95,18 +97,19 @@ impl Kitchen {
         }
     }
 
-    /// When a robot and an oven that disagree about a pizza are judged. None while the oven has not reported to the node in charge.
+    /// Returns the time at which the kitchen settles a disagreement between a robot and an oven about a pizza. Returns None if
+    /// the oven has not yet reported to the current node in charge.
     fn transfer_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         let is_silent = pizza.oven.as_ref().is_some_and(|slot| self.has_yet_to_report(&slot.device));
         pizza.transfer_by.filter(|_| !is_silent)
     }
 
-    /// The oven is lost, or was stuck: nobody will report the end of the bake.
+    /// Returns true if the kitchen can't expect a report about the end of the bake, for example because the oven is lost.
     pub(crate) fn bakes_unseen(&self, pizza: &Pizza) -> bool {
         self.attempts.latest(pizza.id, Job::Bake).is_none_or(|a| a.state == AttemptState::Unknown)
     }
 
-    fn meet(&mut self, due: Due) {
+    fn handle_due(&mut self, due: Due) {
         match due {
             Due::Attempt(id) => self.attempt_due(id),
             Due::Proof(id) => self.proven_by_time(id),
@@ -116,16 +119,17 @@ impl Kitchen {
             Due::Transfer(id) => self.transfer_due(id),
             Due::Verdict(id) => self.go_without_verdict(id),
             Due::Device(id) => self.device_due(&id),
-            Due::Incident(id) => self.answer_by_itself(id),
+            Due::Incident(id) => self.close_unanswered(id),
             Due::Instruction(id) => {
-                self.instruction_over(id);
+                self.expire_instruction(id);
             }
             Due::Return => self.return_orders(),
             Due::Replan => {}
         }
     }
 
-    /// Nothing was heard of an attempt in time: it is cancelled; a device that does not even answer that is stuck.
+    /// Handles an attempt whose report is overdue. If it has not started, it is cancelled. If it has started, or if the device
+    /// does not respond to the cancellation, the device is considered stuck.
     fn attempt_due(&mut self, id: AttemptId) {
         let Some(attempt) = self.attempts.get_mut(&id) else { return };
         attempt.due_at = None;
@@ -135,7 +139,7 @@ impl Kitchen {
         let held = self.is_held(&device) || self.devices.get(&device).is_some_and(|d| d.estop);
         let Some(attempt) = self.attempts.get_mut(&id) else { return };
         if life == Life::Suspect || (held && life == Life::Live) {
-            // Suspect: it will be heard again, or lost. Held: it stands still because it was told to.
+            // A suspect device will soon be either live or lost. A device on hold makes no progress because it was told to stop.
             attempt.due_at = Some(later);
             return;
         }
@@ -151,7 +155,8 @@ impl Kitchen {
         }
     }
 
-    /// The window has passed: the pizza is lost. Before rules 3 a robot that was already at it was awaited.
+    /// Discards a pizza whose window has ended. Before rules version 3, the kitchen waited for a robot that was already taking it
+    /// out.
     fn burns(&mut self, id: PizzaId) {
         if self.errs_on_the_safe_side() {
             return self.discard(id, Spoiled::Burnt, true);
@@ -167,7 +172,7 @@ impl Kitchen {
         }
     }
 
-    /// Robot and oven do not agree who has the pizza.
+    /// Settles a disagreement between a robot and an oven about which of them has a pizza.
     fn transfer_due(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let (slot, custody) = (pizza.oven.clone(), pizza.custody.clone());
@@ -176,19 +181,19 @@ impl Kitchen {
             self.request_cancel(bake);
         }
         if oven_has_it {
-            // It is inside and nothing bakes it.
+            // The pizza is in the oven, but the oven has not started to bake it.
             return self.discard(id, Spoiled::BakeFailed, true);
         }
         let oven_speaks = |slot: &Place| self.devices.get(&slot.device).is_some_and(|d| d.life == Life::Live);
         match custody {
             Custody::Between(gripper, slot) if self.errs_on_the_safe_side() && oven_speaks(&slot) => {
-                self.lose_in_oven(id, &gripper.device, &slot);
+                self.remake_undetected_pizza(id, &gripper.device, &slot);
             }
-            _ => self.lose_custody(id),
+            _ => self.mark_location_unknown(id),
         }
     }
 
-    fn instruction_over(&mut self, id: crate::InstructionId) {
+    fn expire_instruction(&mut self, id: crate::InstructionId) {
         use crate::device::Recovery;
         let Some(instruction) = self.outbox.remove(&id) else { return };
         let device = instruction.device;

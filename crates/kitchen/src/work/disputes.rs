@@ -1,7 +1,8 @@
-//! Slots about which a robot and an oven disagree, and discarded pizzas that are still in a hot oven.
+//! Handles oven slots about which a robot and the oven disagree, and discarded pizzas that are still in a hot oven.
 //!
-//! A disputed slot takes nothing until a person has looked into it, or both agree. A discarded pizza leaves its oven by a robot; the heat of
-//! its slot goes off at once, and a person is asked in case no robot comes. All of this holds since rules 3.
+//! A disputed slot is not used until a person has checked it, or until the robot and the oven agree. If a discarded pizza is
+//! still in an oven, the heat of its slot is switched off immediately. A robot takes the pizza out, and a person is asked to do
+//! so in case no robot can. All of this applies since rules version 3.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,23 +14,23 @@ use crate::pizza::{Pizza, PizzaState, Place, Spoiled};
 use crate::report::{Content, Job};
 use crate::{Action, Kitchen, Life};
 
-/// How long `heat.off` is repeated if the oven does not answer, in milliseconds.
+/// How long `heat.off` is resent to an oven that does not confirm it, in milliseconds.
 const HEAT_OFF_TTL_MS: Millis = 60_000;
 
 /// A robot's claim about an oven slot that contradicts the oven.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Claim {
-    /// It put the pizza in; the oven sees nothing.
+    /// The robot put the pizza in, but the oven detects nothing.
     PutIn,
-    /// Something was in its way; the oven sees nothing.
+    /// Something was in the robot's way, but the oven detects nothing.
     Blocked,
-    /// It found nothing; the oven sees the pizza.
+    /// The robot found nothing, but the oven detects the pizza.
     FoundNothing,
 }
 
 impl Claim {
-    /// True when the oven reports something in the slot.
+    /// Returns true if the oven reports something in the slot.
     fn oven_sees_something(self) -> bool {
         match self {
             Self::PutIn | Self::Blocked => false,
@@ -39,7 +40,7 @@ impl Claim {
 }
 
 impl Kitchen {
-    /// What a failed attempt claims about an oven slot against the oven's word, if it does.
+    /// Returns the robot's claim about an oven slot if the attempt failed for a reason that contradicts the oven.
     pub(super) fn claim_of(&self, attempt: &Attempt, code: &str) -> Option<Claim> {
         let slot = attempt.touches.get(1).filter(|_| self.errs_on_the_safe_side())?;
         let oven = self.devices.get(&slot.device)?;
@@ -54,7 +55,7 @@ impl Kitchen {
         }
     }
 
-    /// Robot and oven disagree: the slot takes nothing more, its heat goes off, and a person is asked to look.
+    /// Blocks a disputed slot, switches off its heat, and asks a person to check it.
     fn dispute_slot(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place, claim: Claim) {
         if self.lane(slot).is_none_or(|lane| lane.blocked.is_some()) {
             return;
@@ -67,7 +68,8 @@ impl Kitchen {
         self.cut_heat(slot);
     }
 
-    /// A failed attempt contradicts the oven. What should have been in the slot is made again; a robot that was blocked goes on elsewhere.
+    /// Handles a robot's claim that contradicts the oven. If the robot did not find its pizza in the slot, the pizza is remade.
+    /// If the slot was blocked, the robot still holds its pizza and can load it into another slot.
     pub(super) fn settle_claim(&mut self, attempt: &Attempt, claim: Claim) {
         let (pizza, slot) = (attempt.id.task.pizza, attempt.touches[1].clone());
         self.dispute_slot(pizza, &attempt.device, &slot, claim);
@@ -76,21 +78,24 @@ impl Kitchen {
         }
     }
 
-    /// A pizza that the robot let go and the oven does not see: it is made again, and its slot is looked into.
-    pub(super) fn lose_in_oven(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
+    /// Remakes a pizza that a robot has put into an oven slot, but that the oven does not detect. A person is asked to check the
+    /// slot.
+    pub(super) fn remake_undetected_pizza(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
         self.dispute_slot(pizza, robot, slot, Claim::PutIn);
         self.discard(pizza, Spoiled::Lost, true);
     }
 
-    /// True when a blocked lane needs no person any more: it is empty, or the oven now agrees with the robot about a disputed slot.
-    pub(crate) fn needs_nobody(&self, incident: u64, content: Option<Content>) -> bool {
+    /// Returns true if a person is no longer needed for a blocked lane: the lane is empty, or the oven now agrees with the robot
+    /// about the disputed slot.
+    pub(crate) fn needs_no_person(&self, incident: u64, content: Option<Content>) -> bool {
         match self.incidents.get(&incident).map(|i| &i.question) {
             Some(Question::SlotDisputed { claim, .. }) => claim.oven_sees_something() != content.is_some(),
             _ => content.is_none(),
         }
     }
 
-    /// A pizza was discarded where it lies: if that is an oven, its heat goes off, and a person is asked in case no robot takes it out.
+    /// Switches off the heat of the slot if a discarded pizza is still in an oven. A person is asked to remove the pizza if no
+    /// robot does.
     pub(crate) fn clear_oven_of(&mut self, pizza: &Pizza) {
         let is_inside = matches!(pizza.state, PizzaState::Baking | PizzaState::Baked | PizzaState::Unloading)
             && pizza.left_oven_at.is_none();
@@ -101,7 +106,7 @@ impl Kitchen {
         }
     }
 
-    /// Tells an oven, once, to switch off the heat of a slot.
+    /// Tells an oven to switch off the heat of a slot, unless that instruction is already in the outbox.
     fn cut_heat(&mut self, slot: &Place) {
         let op = Op::HeatOff(slot.lane);
         if !self.outbox.contains_op(&slot.device, &op) {
@@ -109,7 +114,8 @@ impl Kitchen {
         }
     }
 
-    /// An operator switches an oven off. What bakes there ends as cancelled, and is made again.
+    /// Switches off the heat of all slots of an oven, as an operator requested. Running bakes end as cancelled, and their pizzas
+    /// are remade.
     pub(crate) fn cut_all_heat(&mut self, oven: &DeviceId) {
         let lanes: Vec<Lane> = self.devices.get(oven).map(|d| d.lanes.keys().copied().collect()).unwrap_or_default();
         for lane in lanes {
@@ -117,7 +123,7 @@ impl Kitchen {
         }
     }
 
-    /// An oven reports its slots: what was to be taken out is gone.
+    /// Closes the questions about discarded pizzas that are no longer in the oven, according to its report.
     pub(crate) fn close_emptied_ovens(&mut self, oven: &DeviceId) {
         let is_gone = |question: &Question| match question {
             Question::RemoveFromOven { pizza, place } => place.device == *oven && !self.holds(place, *pizza),

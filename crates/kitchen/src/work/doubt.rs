@@ -1,7 +1,12 @@
-//! Attempts in doubt: their device fell silent, hangs or starts up, and nobody knows whether they still run.
+//! Attempts in doubt: their device has fallen silent, is stuck or is starting up, so it is unknown whether they are still
+//! running.
 //!
-//! Such an attempt is UNKNOWN, not failed. What proves it over: a report of its end, the word of its device (refused, expired, cancelled, a new
-//! boot), that no lease ever named it, time, or the word of an operator.
+//! Such an attempt is UNKNOWN, not failed. Each of these facts proves that it has ended or will never start:
+//! - Its device reports the end.
+//! - Its device has refused it, let it expire, cancelled it or rebooted.
+//! - No lease has ever listed it.
+//! - Enough time has passed.
+//! - An operator says so.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +17,13 @@ use crate::report::{AttemptId, Job};
 use crate::{Event, Kitchen, Pizza};
 
 impl Kitchen {
-    /// Every attempt on the device is unknown from now on, except what no lease can have named.
+    /// Marks every attempt on the device as UNKNOWN, except those that have never been listed in a lease and therefore can't have
+    /// started. `named` contains the instructions that leases have listed in this tenure, with the time at which each was last
+    /// listed. If it is None, the kitchen assumes that leases have listed all attempts until now.
     pub(crate) fn doubt_attempts(&mut self, id: &DeviceId, named: Option<&BTreeMap<InstructionId, Millis>>) {
         let now = self.meta.now;
         for attempt_id in self.attempts.ids_on(id) {
-            let attempt = self.attempts.get(&attempt_id).expect("just listed");
+            let attempt = self.attempts.get(&attempt_id).expect("it was just listed");
             let of_this_tenure = attempt.epoch == self.epoch();
             let last_named = named.map_or(Some(now), |named| named.get(&attempt.instruction).copied());
             if attempt.state == AttemptState::Planned && of_this_tenure && last_named.is_none() {
@@ -33,21 +40,26 @@ impl Kitchen {
         let proof_at = self.proof_by_time(attempt, last_named.unwrap_or(since).max(since));
         let (device, start) = (attempt.device.clone(), attempt.instruction);
         self.outbox.remove(&start);
-        let attempt = self.attempts.get_mut(&id).expect("it was there a line ago");
+        let attempt = self.attempts.get_mut(&id).expect("it was looked up above");
         attempt.state = AttemptState::Unknown;
         attempt.proof_at = proof_at;
         attempt.due_at = None;
         self.event(Event::AttemptUnknown { attempt: id, device });
-        // It was awaited past its window. Who hangs may show the same task for ever, and a remake needs no proof.
+        // The kitchen let this unload continue beyond the pizza's window. A stuck robot may report the same task forever, so the
+        // pizza is remade without waiting for proof.
         let awaited = |p: &Pizza| p.state == PizzaState::Unloading && p.burn_at.is_none();
         if id.task.job == Job::Unload && self.pizzas.get(&id.task.pizza).is_some_and(awaited) {
             self.discard(id.task.pizza, Spoiled::Burnt, true);
         }
     }
 
-    /// Rule (d): lease + margin + watchdog, and `orphan_ms` for what starts by itself, since the last lease that named it. The
-    /// margin: a restarted voter can elect at once while the former leader still leases; and clocks drift, 1 % at most. A lease may be
-    /// as long as it ever was here, and a device knows its own `orphan_ms`, whatever the site's settings say today.
+    /// Returns the time at which an attempt must have ended, even if its device reports nothing. This is the time at which a
+    /// lease last listed it, plus the duration of a lease, its watchdog timeout and a margin, plus `orphan_ms` if it has an
+    /// `after` condition.
+    ///
+    /// The margin is needed for two reasons. After a restart, a replica can immediately vote for a new leader while the previous
+    /// leader is still granting leases. In addition, clocks can deviate by up to 1%. The calculation uses the longest lease ever
+    /// configured, and `orphan_ms` from the settings or the device, whichever is larger.
     fn proof_by_time(&self, attempt: &Attempt, named_at: Millis) -> Option<Millis> {
         let settings = self.settings();
         let lease_ms = settings.lease_ms.max(self.meta.lease_ms_max);
@@ -57,7 +69,7 @@ impl Kitchen {
         Some(named_at + span + settings.election_max_ms + span / 100)
     }
 
-    /// The time that proves an attempt over has passed.
+    /// Ends an attempt because so much time has passed that it must have ended.
     pub(crate) fn proven_by_time(&mut self, id: AttemptId) {
         self.end_attempt(id, &Outcome::Vanished("PROVEN_BY_TIME".to_owned()));
     }

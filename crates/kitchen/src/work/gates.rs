@@ -1,4 +1,5 @@
-//! Cameras judge steps: a gate opens after a step, and closes with a verdict, with a person's word, or unverified.
+//! Inspections by cameras. After a step, the pizza waits at a gate for a camera's verdict. If there is none, a person decides or
+//! the pizza continues without a verdict, depending on the recipe.
 
 use crate::device::Device;
 use crate::event::Event;
@@ -11,10 +12,10 @@ use crate::report::{AttemptId, Job, TaskId, TaskReport, TaskState};
 use crate::vocabulary::Verdict;
 use crate::{Action, Kitchen};
 
-/// So many looks without a clear verdict are enough.
+/// Number of inspections without a clear verdict after which a step is not inspected again.
 const LOOKS_MAX: u8 = 2;
 
-/// What a recipe wants of an inspection.
+/// Returns whether a recipe contains this inspection, and whether it requires the verdict.
 pub(super) fn gate_of(recipe: &Recipe, job: Job) -> Gate {
     match job {
         Job::InspectPrep => recipe.gates.prep,
@@ -26,7 +27,7 @@ pub(super) fn gate_of(recipe: &Recipe, job: Job) -> Gate {
     }
 }
 
-/// The step that an inspection judges, as cameras name it.
+/// Returns the name that cameras use for the inspected step.
 fn stage_of(job: Job) -> &'static str {
     match job {
         Job::InspectPrep => "prep",
@@ -37,15 +38,15 @@ fn stage_of(job: Job) -> &'static str {
 }
 
 impl Kitchen {
-    /// Sends a camera to every gate that has none, and lets go what needs no more waiting.
+    /// Starts inspections for pizzas that are waiting for a verdict, and releases finished pizzas that need none.
     pub(crate) fn pass_gates(&mut self) {
-        // Only after these steps does anything wait for a verdict.
+        // Pizzas wait for a verdict only in these states.
         for id in &self.ids_in(&[PizzaState::Prepped, PizzaState::Unloaded, PizzaState::Finished]) {
             let Some(pizza) = self.pizzas.get(id) else { continue };
             match &pizza.gate {
                 Some(gate) if self.attempts.latest(*id, gate.job).is_none() && gate.incident.is_none() => {
                     let pizza = pizza.clone();
-                    self.look_at(&pizza);
+                    self.start_inspection(&pizza);
                 }
                 Some(_) => {}
                 None if pizza.state == PizzaState::Finished => self.release(*id),
@@ -54,7 +55,7 @@ impl Kitchen {
         }
     }
 
-    fn look_at(&mut self, pizza: &Pizza) {
+    fn start_inspection(&mut self, pizza: &Pizza) {
         let Some(gate) = &pizza.gate else { return };
         let sees = |d: &&Device| {
             d.facts.can(Action::Inspect)
@@ -77,12 +78,12 @@ impl Kitchen {
             let start = self.start(gate.job, vec![camera], params);
             self.open_attempt(pizza.id, start);
         } else if !self.devices.values().filter(sees).any(|d| d.is_up() && !d.keeps_refusing()) {
-            // A pizza that waits for a verdict waits in a gripper that others in the ovens wait for.
+            // No camera is available, so don't wait: the pizza would occupy a gripper that is needed for pizzas in the ovens.
             self.go_without_verdict(pizza.id);
         }
     }
 
-    /// Where a camera looks: at the pizza's place; at one that is packed, where it was packed.
+    /// Returns the place that a camera must inspect: the pizza's lane, or the lane of the robot that packed the pizza.
     fn station_of(&self, pizza: &Pizza) -> Option<Place> {
         if let Some(place) = pizza.place() {
             return Some(place.clone());
@@ -92,7 +93,7 @@ impl Kitchen {
         Some(Place { device: packed_by, lane })
     }
 
-    /// A verdict is in, or could not be had (None).
+    /// Records the verdict of an inspection. `verdict` is None if the inspection gave none.
     pub(crate) fn record_verdict(&mut self, id: PizzaId, job: Job, verdict: Option<Verdict>) {
         let at = self.meta.now;
         let is_late = self.pizzas.get(&id).is_some_and(|p| p.gate.as_ref().is_none_or(|g| g.job != job));
@@ -112,9 +113,10 @@ impl Kitchen {
         }
     }
 
-    /// A camera reports that a step is bad, though its attempt is over for the kitchen: it was taken for rebooted, or another one has its id.
-    /// The pizza is not for a guest all the same. Since rules 3.
-    pub(crate) fn believe_rejection(&mut self, task: &TaskReport) {
+    /// Accepts a camera's FAIL verdict even if the kitchen has already ended the inspection, so that the pizza does not reach a
+    /// customer. Such late verdicts occur if the kitchen assumed that the camera had rebooted, or if two cameras have the same
+    /// ID. Since rules version 3.
+    pub(crate) fn accept_late_rejection(&mut self, task: &TaskReport) {
         let TaskId { pizza, job } = task.attempt.task;
         let is_rejection = job.action() == Action::Inspect && task.state == TaskState::Finished && task.code == "FAIL";
         if is_rejection && self.errs_on_the_safe_side() {
@@ -122,7 +124,7 @@ impl Kitchen {
         }
     }
 
-    /// The camera says that the step is bad: its robot failed at it, and the pizza is made again.
+    /// Remakes a pizza after one of its steps has been judged bad. A failure is recorded for the device that performed the step.
     fn reject(&mut self, id: PizzaId, job: Job) {
         let done_by = match job {
             Job::InspectPrep => Job::Prep,
@@ -139,7 +141,7 @@ impl Kitchen {
         self.discard(id, Spoiled::JudgedBad, true);
     }
 
-    /// No verdict can be had: by recipe the pizza goes on unverified, or a person decides.
+    /// Continues without a verdict. Depending on the recipe, the pizza continues unverified, or a person judges it.
     pub(super) fn go_without_verdict(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let Some(gate) = pizza.gate.clone() else { return };
@@ -149,7 +151,7 @@ impl Kitchen {
         }
         if !required {
             let at = self.meta.now;
-            let pizza = self.pizzas.get_mut(&id).expect("it was there a line ago");
+            let pizza = self.pizzas.get_mut(&id).expect("it was looked up above");
             pizza.judgements.push(Judgement { job: gate.job, verdict: None, at });
             self.event(Event::Unverified { pizza: id, step: stage_of(gate.job).to_owned() });
             self.close_gate(id);
@@ -172,8 +174,8 @@ impl Kitchen {
         }
     }
 
-    /// A packed pizza may be handed out. Since rules 3 not before every camera that looked at it has said what it saw, or is proven to
-    /// say nothing any more: a verdict may be late.
+    /// Releases a packed pizza, so that it can be handed over to the customer. Since rules version 3, this waits until all its
+    /// inspections have ended, because a verdict may arrive late.
     fn release(&mut self, id: PizzaId) {
         let is_look = |attempt: &AttemptId| attempt.task.job.action() == Action::Inspect;
         if !self.errs_on_the_safe_side() || !self.attempts.ids_of(id).iter().any(is_look) {

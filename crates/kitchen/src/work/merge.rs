@@ -1,4 +1,4 @@
-//! Merging what a device lists: its tasks, open or over, and what became of its last instructions.
+//! Merges a device's report into the state: its tasks, and the results of the latest instructions.
 
 use crate::Kitchen;
 use crate::attempt::{Attempt, AttemptState, Outcome};
@@ -22,7 +22,7 @@ impl Kitchen {
 
     fn merge_task(&mut self, id: &DeviceId, task: &TaskReport) {
         if self.attempts.get(&task.attempt).is_none_or(|a| a.device != *id) {
-            return self.answer_unknown_task(id, task);
+            return self.handle_unknown_task(id, task);
         }
         self.note_times(task);
         let Some(attempt) = self.attempts.get(&task.attempt) else { return };
@@ -36,7 +36,7 @@ impl Kitchen {
         }
         match task.state {
             TaskState::Waiting if state == AttemptState::Planned => {
-                let attempt = self.attempts.get_mut(&task.attempt).expect("it was there a line ago");
+                let attempt = self.attempts.get_mut(&task.attempt).expect("it was looked up above");
                 attempt.state = AttemptState::Accepted;
             }
             TaskState::Waiting if state == AttemptState::Unknown => self.request_cancel(task.attempt),
@@ -61,9 +61,10 @@ impl Kitchen {
         }
     }
 
-    /// A task that is none of ours any more: its end is acknowledged, its work is stopped.
-    fn answer_unknown_task(&mut self, id: &DeviceId, task: &TaskReport) {
-        self.believe_rejection(task);
+    /// Handles a task for which the kitchen has no open attempt on this device. If the task has ended, the end is acknowledged.
+    /// Otherwise, the task is cancelled.
+    fn handle_unknown_task(&mut self, id: &DeviceId, task: &TaskReport) {
+        self.accept_late_rejection(task);
         if task.state.is_over() {
             self.acknowledge(id, task.attempt);
         } else if !self.outbox.contains_op(id, &Op::Cancel(task.attempt)) {
@@ -71,14 +72,14 @@ impl Kitchen {
         }
     }
 
-    /// Tells the device, once, that the end of a task is on record.
+    /// Tells the device that the end of a task has been recorded, unless that instruction is already in the outbox.
     fn acknowledge(&mut self, id: &DeviceId, attempt: AttemptId) {
         if !self.outbox.contains_op(id, &Op::Acknowledge(attempt)) {
             self.instruct(id, Op::Acknowledge(attempt), self.settings().start_within_ms);
         }
     }
 
-    /// What the device no longer lists needs no more acknowledging, nor cancelling.
+    /// Removes acknowledgements and cancellations of tasks that the device no longer lists.
     fn forget_acknowledged(&mut self, id: &DeviceId, tasks: &[TaskReport]) {
         let listed = |a: &AttemptId| tasks.iter().any(|t| t.attempt == *a);
         let over = |op: &Op| match op {
@@ -93,8 +94,9 @@ impl Kitchen {
         }
     }
 
-    /// An attempt that its device does not list. What it had accepted it would list, so it forgot; what it was never seen to
-    /// have may still be on its way, and is cancelled when nobody knows.
+    /// Handles an attempt that its device does not list. If the device had accepted the task, it has since forgotten it, so the
+    /// attempt has ended. If the attempt is only planned, the instruction may still be on its way. An attempt in doubt is
+    /// cancelled.
     fn merge_missing(&mut self, id: AttemptId) {
         let Some(attempt) = self.attempts.get(&id) else { return };
         match attempt.state {
@@ -137,7 +139,8 @@ impl Kitchen {
             (Op::Hold | Op::Resume | Op::HeatOff(_), _) => {
                 self.outbox.remove(&instruction);
             }
-            // Cancelled, and not among its tasks: the device had refused it, and keeps it from ever starting.
+            // The device confirms the cancellation but does not list the task. This means that it had refused the task and will
+            // never start it.
             (Op::Cancel(attempt), CommandResult::Done) if report.tasks.iter().all(|t| t.attempt != *attempt) => {
                 self.end_attempt(*attempt, &Outcome::NotStarted("CANCELLED".to_owned()));
             }
@@ -145,7 +148,8 @@ impl Kitchen {
         }
     }
 
-    /// A start was refused after it was taken back here: its cancellation crossed the refusal.
+    /// Handles the refusal of a start that the kitchen had already withdrawn. The kitchen sent the cancellation before it
+    /// received the refusal.
     fn merge_late_refusal(&mut self, id: &DeviceId, instruction: InstructionId, result: CommandResult) {
         let started_by = |a: &&Attempt| a.instruction == instruction && a.device == *id;
         let attempt = self.attempts.values().find(started_by).map(|a| a.id);
@@ -154,7 +158,7 @@ impl Kitchen {
         }
     }
 
-    /// The device's word: it refused, so it never started, and never will.
+    /// Ends an attempt that its device has refused. The attempt has not started and never will.
     fn start_refused(&mut self, id: &DeviceId, attempt: AttemptId, result: CommandResult) {
         let open = self.attempts.get(&attempt);
         let waits = |a: &Attempt| matches!(a.state, AttemptState::Planned | AttemptState::Unknown);
@@ -170,11 +174,11 @@ impl Kitchen {
             }
         };
         self.end_attempt(attempt, &Outcome::NotStarted(code.to_owned()));
-        let its_fault = matches!(
+        let is_device_fault = matches!(
             result,
             CommandResult::RejectedUnsupported | CommandResult::RejectedInvalid | CommandResult::RejectedOccupied
         );
-        if its_fault && was_wanted {
+        if is_device_fault && was_wanted {
             self.device_failed(id, &format!("{attempt} {code}"), None);
         }
     }

@@ -1,7 +1,7 @@
-//! Work on pizzas: attempts and instructions, from the decision to the proof that they are over.
+//! Work on pizzas: attempts and the instructions for them, from the decision to the proof that an attempt has ended.
 //!
-//! `opening` begins an attempt, `merge` compares it with the reports of its device, `outcome` ends it, and `steps` says what its end means for
-//! the pizza.
+//! `opening` begins an attempt, `merge` compares it with the reports from its device, and `outcome` ends it. `steps` then decides
+//! how the pizza continues.
 
 pub mod attempt;
 mod burning;
@@ -23,7 +23,7 @@ use crate::{DeviceId, InstructionId, PizzaId};
 use attempt::Attempt;
 use outbox::{Instruction, Op};
 
-/// Attempts that are not proven over.
+/// Attempts for which there is no proof yet that they have ended.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Attempts {
     rows: Table<AttemptId, Attempt>,
@@ -32,31 +32,31 @@ pub(crate) struct Attempts {
 owns_rows!(Attempts, AttemptId, Attempt);
 
 impl Attempts {
-    /// The attempts for a pizza.
+    /// Returns the attempts for a pizza.
     pub(crate) fn of(&self, pizza: PizzaId) -> impl Iterator<Item = &Attempt> {
         let first = AttemptId { task: TaskId { pizza, job: Job::Prep }, number: 0 };
         let last = AttemptId { task: TaskId { pizza, job: Job::Discard }, number: u32::MAX };
         self.rows.range(first..=last).map(|(_, attempt)| attempt)
     }
 
-    /// The IDs of the attempts for a pizza.
+    /// Returns the IDs of the attempts for a pizza.
     pub(crate) fn ids_of(&self, pizza: PizzaId) -> Vec<AttemptId> {
         self.of(pizza).map(|attempt| attempt.id).collect()
     }
 
-    /// The IDs of the attempts on a device.
+    /// Returns the IDs of the attempts on a device.
     pub(crate) fn ids_on(&self, device: &DeviceId) -> Vec<AttemptId> {
         self.rows.values().filter(|attempt| attempt.device == *device).map(|attempt| attempt.id).collect()
     }
 
-    /// The latest attempt at one step of a pizza.
+    /// Returns the latest attempt at one step of a pizza.
     pub(crate) fn latest(&self, pizza: PizzaId, job: Job) -> Option<&Attempt> {
         let task = TaskId { pizza, job };
         let all = AttemptId { task, number: 0 }..=AttemptId { task, number: u32::MAX };
         self.rows.range(all).next_back().map(|(_, attempt)| attempt)
     }
 
-    /// Removes all, before the kitchen goes on from a backup.
+    /// Removes all attempts, because the kitchen is being restored from a backup.
     pub(crate) fn clear(&mut self) {
         self.rows.clear();
     }
@@ -74,7 +74,7 @@ impl Attempts {
     }
 }
 
-/// Instructions that are published until their device has shown that it heard them.
+/// Instructions that are sent repeatedly until their devices confirm them.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Outbox {
     rows: Table<InstructionId, Instruction>,
@@ -83,7 +83,7 @@ pub(crate) struct Outbox {
 owns_rows!(Outbox, InstructionId, Instruction);
 
 impl Outbox {
-    /// True if the device is instructed to do this.
+    /// Returns true if the outbox contains this operation for the device.
     pub(crate) fn contains_op(&self, device: &DeviceId, op: &Op) -> bool {
         self.rows.values().any(|i| i.device == *device && i.op == *op)
     }
@@ -94,7 +94,7 @@ impl Outbox {
         all.iter().for_each(|id| drop(self.rows.remove(id)));
     }
 
-    /// Removes all, before the kitchen goes on from a backup.
+    /// Removes all instructions, because the kitchen is being restored from a backup.
     pub(crate) fn clear(&mut self) {
         self.rows.clear();
     }

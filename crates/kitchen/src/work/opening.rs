@@ -1,4 +1,4 @@
-//! Opening an attempt: its number, the lanes that it blocks, and its instruction in the outbox.
+//! Opens attempts: assigns their numbers, blocks their lanes, and puts their instructions into the outbox.
 
 use crate::attempt::{Attempt, AttemptState};
 use crate::event::Event;
@@ -8,11 +8,11 @@ use crate::pizza::Place;
 use crate::report::{AttemptId, Job, TaskId};
 use crate::{Action, Kitchen};
 
-/// What is to be begun on a device.
+/// Parameters of an attempt that is about to be opened.
 pub(crate) struct Start {
     pub job: Job,
     pub device: DeviceId,
-    /// Its own lane first, then the other end of a transfer.
+    /// Lanes that it may touch: first the lane of its own device, then the other lane of a transfer.
     pub touches: Vec<Place>,
     pub params: Params,
     pub has_watchdog: bool,
@@ -33,7 +33,7 @@ impl Kitchen {
         }
     }
 
-    /// Opens an attempt: from here on its lanes are blocked, and its instruction is in the outbox.
+    /// Opens an attempt: blocks its lanes and puts its instruction into the outbox.
     pub(crate) fn open_attempt(&mut self, pizza: PizzaId, start: Start) -> AttemptId {
         let number = self.next_number(pizza, start.job);
         let id = AttemptId { task: TaskId { pizza, job: start.job }, number };
@@ -73,21 +73,22 @@ impl Kitchen {
         id
     }
 
-    /// When a device ends an action by itself: twice the expected time, and two seconds more for short tasks. A device that declares a
-    /// longer limit gets that (since rules 3).
+    /// Returns the time after which a device stops an action by itself: twice the expected time plus two seconds. Since rules
+    /// version 3, the result is at least the maximum duration that the device declares.
     pub(crate) fn watchdog_ms(&self, device: &DeviceId, action: Action, ms: Millis) -> Millis {
         let by_pace = 2 * self.expected_ms(device, action, ms).max(ms) + 2_000;
         if self.errs_on_the_safe_side() { by_pace.max(self.declared_ms(device, action).1) } else { by_pace }
     }
 
-    /// The usual and the longest time that a device declares for an action; 0 where it declares none.
+    /// Returns the usual and the maximum duration that a device declares for an action. Both are 0 if it does not declare the
+    /// action.
     pub(crate) fn declared_ms(&self, device: &DeviceId, action: Action) -> (Millis, Millis) {
         let facts = self.devices.get(device).map(|d| &d.facts.actions);
         let fact = facts.and_then(|actions| actions.iter().find(|fact| fact.action == action));
         fact.map_or((0, 0), |fact| (fact.typ_ms, fact.max_ms))
     }
 
-    /// Nothing else may touch these lanes until there is proof that the attempt is over.
+    /// Blocks the lanes of an attempt until there is proof that it has ended.
     fn block_lanes(&mut self, attempt: &Attempt) {
         for place in &attempt.touches {
             if let Some(lane) = self.devices.lane_mut(&place) {
@@ -101,13 +102,13 @@ impl Kitchen {
             self.meta.discards += 1;
             return self.meta.discards;
         }
-        let pizza = self.pizzas.get_mut(&pizza).expect("only a pizza of the state is worked on");
+        let pizza = self.pizzas.get_mut(&pizza).expect("attempts are opened only for pizzas in the state");
         let tries = pizza.tries.entry(job).or_insert(0);
         *tries += 1;
         *tries
     }
 
-    /// Puts an instruction for the device's present life into the outbox.
+    /// Puts an instruction into the outbox, for the device's current boot.
     pub(crate) fn instruct(&mut self, device: &DeviceId, op: Op, ttl_ms: Millis) -> InstructionId {
         let id = self.next_instruction();
         let boot = self.devices.get(device).and_then(|d| d.boot).unwrap_or(0);

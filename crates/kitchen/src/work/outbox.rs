@@ -1,4 +1,4 @@
-//! What devices are told to do, and have not yet shown that they heard. Dispatch publishes from here and from nowhere else.
+//! Instructions that their devices have not confirmed yet. All published instructions come from here.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,77 +7,71 @@ use crate::pizza::Place;
 use crate::report::AttemptId;
 use crate::vocabulary::Action;
 
-/// One instruction.
+/// An instruction to a device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Instruction {
-    /// Log index of the decision, and a running number.
+    /// Log index of the decision, and a sequence number.
     pub id: InstructionId,
-    /// For which device.
     pub device: DeviceId,
-    /// For which life of it: another one refuses it.
+    /// Boot ID of the device. After a reboot, the device refuses the instruction.
     pub boot: u64,
-    /// When it was decided.
+    /// Kitchen time of the decision.
     pub created_at: Millis,
-    /// How long it is worth sending.
+    /// Time to live, from `created_at`.
     pub ttl_ms: Millis,
-    /// What.
     pub op: Op,
 }
 
-/// What a device is told.
+/// Operation that a device is told to perform.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[expect(clippy::large_enum_variant, reason = "most instructions start a task, and few are open at a time")]
 pub enum Op {
     /// Start a task.
     Start(Task),
-    /// End a task.
+    /// Cancel a task.
     Cancel(AttemptId),
-    /// The end of this task is on record: forget it.
+    /// Forget this task, because its end has been recorded.
     Acknowledge(AttemptId),
-    /// Test yourself.
+    /// Run a self-test.
     SelfTest,
-    /// Stop where you are.
+    /// Pause in the current position.
     Hold,
-    /// Go on.
+    /// Continue after a hold.
     Resume,
-    /// Oven: switch off the heat of this slot, and end a bake that runs there. Since rules 3.
+    /// Oven: switch off the heat of this slot, and end any bake that is running there. Since rules version 3.
     HeatOff(Lane),
 }
 
 /// A task to start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Task {
-    /// Which attempt.
     pub attempt: AttemptId,
-    /// What to do.
     pub action: Action,
-    /// On which lane.
     pub lane: Lane,
-    /// With which parameters.
     pub params: Params,
-    /// It expires when it has not started by then, counted from when the device has it.
+    /// The task expires if it has not started within this time after the device received it.
     pub start_within_ms: Millis,
-    /// The device's watchdog; 0 for none.
+    /// Watchdog: the device stops the task after this time. 0 if there is no watchdog.
     pub max_ms: Millis,
-    /// What it waits for besides a lease.
+    /// Condition that must be met before it starts, in addition to having a lease.
     pub after: Option<After>,
 }
 
-/// What a task waits for.
+/// Condition for the start of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum After {
-    /// Oven: something was put into this slot.
+    /// For an oven: an object has been put into this slot.
     Loaded(Lane),
-    /// Robot: so many milliseconds since it accepted.
+    /// For a robot: this many milliseconds have passed since it accepted the task.
     Ms(Millis),
 }
 
-/// Parameters of a task; each action reads its own.
+/// Parameters of a task. Each action uses only some of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Params {
-    /// How long it takes.
+    /// Planned duration.
     pub ms: Millis,
     /// Prep and finish: the recipe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -85,19 +79,19 @@ pub struct Params {
     /// Bake: the program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub program: Option<String>,
-    /// Bake: how long the pizza may stay afterwards.
+    /// Bake: how long the pizza may stay in the oven afterwards.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
-    /// Load, unload, discard: the oven and its slot; unload: or the shelf.
+    /// Load, unload, discard: the oven and its slot. An unload can also name a shelf.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oven: Option<Place>,
     /// Shelve: the shelf and its slot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shelf: Option<Place>,
-    /// Inspect: what to look at.
+    /// Inspect: the place to inspect.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub station: Option<Place>,
-    /// Inspect: which step (prep, bake, finish).
+    /// Inspect: the step to judge (prep, bake, finish).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<String>,
 }

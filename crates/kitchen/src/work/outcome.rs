@@ -1,4 +1,4 @@
-//! What follows when an attempt starts or is over: for its lanes, its device, and its pizza.
+//! Effects of the start and the end of an attempt on its lanes, its device and its pizza.
 
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::event::Event;
@@ -8,11 +8,11 @@ use crate::pizza::{Custody, Input, OVERTAKEN, PastAttempt, Pizza, PizzaState, Pl
 use crate::report::{AttemptId, Content, Job};
 use crate::{Kitchen, Life};
 
-/// How many past attempts a pizza keeps on record.
+/// Maximum number of past attempts in a pizza's history.
 const HISTORY_MAX: usize = 64;
 
 impl Kitchen {
-    /// A device reported that an attempt runs.
+    /// Records that a device has started an attempt.
     pub(super) fn attempt_started(&mut self, id: AttemptId) {
         let now = self.meta.now;
         let grace = self.settings().stuck_grace_ms;
@@ -23,7 +23,7 @@ impl Kitchen {
         let began_at = attempt.times.and_then(|times| times.began_at).unwrap_or(now);
         attempt.started_at.get_or_insert(began_at);
         let longest = attempt.max_ms.unwrap_or(2 * attempt.typ_ms);
-        // One that was in doubt has none any more.
+        // An attempt that was in doubt no longer has a deadline, so it gets a new one.
         if first || attempt.due_at.is_none() {
             attempt.due_at = Some(now + longest + grace);
         }
@@ -32,12 +32,12 @@ impl Kitchen {
             self.event(Event::AttemptStarted { attempt: id, device });
         }
         if id.task.job == Job::Bake {
-            self.bake_runs(id, first);
+            self.bake_started(id, first);
         }
     }
 
-    /// The oven says that it bakes: it has the pizza, whatever the robot may say later.
-    fn bake_runs(&mut self, id: AttemptId, first: bool) {
+    /// Records that an oven has started to bake. The pizza is then in the oven, regardless of what the robot reports later.
+    fn bake_started(&mut self, id: AttemptId, first: bool) {
         let now = self.meta.now;
         let pizza_id = id.task.pizza;
         let Some(attempt) = self.attempts.get(&id) else { return };
@@ -56,7 +56,7 @@ impl Kitchen {
         }
     }
 
-    /// An attempt is over, with proof: its lanes are free of it, and its pizza goes where that leads.
+    /// Removes an attempt, because there is proof that it has ended. Frees its lanes and continues with its pizza.
     pub(crate) fn end_attempt(&mut self, id: AttemptId, outcome: &Outcome) {
         let Some(attempt) = self.attempts.remove(&id) else { return };
         for place in &attempt.touches {
@@ -76,20 +76,21 @@ impl Kitchen {
             Outcome::Failed(code) => self.claim_of(&attempt, code),
             Outcome::Succeeded(_) | Outcome::NotStarted(_) | Outcome::Vanished(_) => None,
         };
-        self.empty_what_was_left(&attempt, outcome);
+        self.mark_lanes_empty(&attempt, outcome);
         if self.pizzas.contains(&id.task.pizza) {
-            self.lead_pizza(&attempt, outcome);
+            self.continue_pizza(&attempt, outcome);
         }
         if let Some(claim) = claim {
             self.settle_claim(&attempt, claim);
         }
-        self.throw_away_spare(&attempt, outcome);
-        self.ask_about_shelved_spare(&attempt, outcome);
+        self.ask_about_discarded_on_counter(&attempt, outcome);
+        self.ask_about_discarded_on_shelf(&attempt, outcome);
     }
 
-    /// What was thrown away lies nowhere any more, and what was taken out of an oven lies no longer there, also when it was discarded
-    /// meanwhile. An oven's own report of that comes a moment later, and until then nobody may be sent to an empty slot.
-    fn empty_what_was_left(&mut self, attempt: &Attempt, outcome: &Outcome) {
+    /// Marks lanes as empty after their pizza has been thrown away or taken out of an oven, even if the pizza has been discarded
+    /// in the meantime. Otherwise, a robot could be sent to empty the slot, because the oven reports it as empty only a moment
+    /// later.
+    fn mark_lanes_empty(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let left: &[Place] = match (attempt.id.task.job, outcome) {
             (Job::Discard, Outcome::Succeeded(_)) => &attempt.touches,
             (Job::Unload, Outcome::Succeeded(_)) => &attempt.touches[1..],
@@ -104,8 +105,9 @@ impl Kitchen {
         }
     }
 
-    /// A pizza that was packed, or may have been, after it was discarded: it must not be handed out besides its remake.
-    fn throw_away_spare(&mut self, attempt: &Attempt, outcome: &Outcome) {
+    /// Asks a person to remove a discarded pizza from the counter if it was packed anyway, or may have been. Otherwise, the
+    /// customer could get it in addition to its remake.
+    fn ask_about_discarded_on_counter(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let packed = matches!(outcome, Outcome::Succeeded(_) | Outcome::Vanished(_));
         let pizza = attempt.id.task.pizza;
         if attempt.id.task.job == Job::Finish && packed && !self.pizzas.contains(&pizza) {
@@ -120,7 +122,8 @@ impl Kitchen {
         }
     }
 
-    /// A pizza is discarded: what still ran with it is on its record too, as it stood then. Its real end comes when the pizza is gone.
+    /// Adds the attempts that are still running to the record of a pizza that is being discarded. They will end only after the
+    /// pizza has left the state.
     pub(crate) fn record_overtaken(&self, pizza: &mut Pizza) {
         for attempt in self.attempts.of(pizza.id).filter(|a| a.started_at.is_some()) {
             remember(&mut pizza.history, self.past(attempt, OVERTAKEN.to_owned()));
@@ -144,19 +147,19 @@ impl Kitchen {
         }
     }
 
-    /// What an outcome says about the device: a success ends its trial, a failure counts.
+    /// Records the success or failure of an attempt for its device.
     fn judge_by_outcome(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let pizza = attempt.id.task.pizza;
         match outcome {
             Outcome::Succeeded(_) => {
                 self.device_succeeded(&attempt.device);
-                self.learn(attempt);
+                self.learn_from_attempt(attempt);
             }
             Outcome::Failed(code) if code == "CANCELLED" => {}
             Outcome::Failed(code) if self.claim_of(attempt, code).is_some() => {}
             Outcome::Failed(code) => {
                 let what = format!("{} {code}", attempt.id);
-                // A camera that can't see says nothing about the pizza.
+                // If the inspection itself failed, the pizza is not at fault.
                 let blames_item = attempt.id.task.job.action() != crate::Action::Inspect;
                 if let Some(pizza) = self.pizzas.get_mut(&pizza).filter(|_| blames_item) {
                     pizza.failed_on.insert(attempt.device.clone());
@@ -169,7 +172,8 @@ impl Kitchen {
         }
     }
 
-    /// Asks a device to end an attempt. Its answer is the proof; a device that can't be reached proves nothing.
+    /// Asks a device to cancel an attempt. Nothing is sent to a lost device, because a cancellation proves nothing until the
+    /// device confirms it.
     pub(crate) fn request_cancel(&mut self, id: AttemptId) {
         let Some(attempt) = self.attempts.get(&id) else { return };
         if attempt.cancel.is_some() {
@@ -183,12 +187,12 @@ impl Kitchen {
         let waiting = matches!(attempt.state, AttemptState::Planned | AttemptState::Accepted | AttemptState::Unknown);
         let instruction = self.instruct(&device, Op::Cancel(id), ttl);
         let due_at = self.meta.now + ttl + self.settings().stuck_grace_ms;
-        let attempt = self.attempts.get_mut(&id).expect("it was there a line ago");
+        let attempt = self.attempts.get_mut(&id).expect("it was looked up above");
         attempt.cancel = Some(instruction);
         if waiting {
             attempt.due_at = Some(due_at);
         }
-        // Nothing may start it any more: neither sent again nor named by a lease.
+        // From now on, the start instruction is not resent, and no lease lists it.
         let start = attempt.instruction;
         self.outbox.remove(&start);
     }

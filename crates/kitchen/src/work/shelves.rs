@@ -1,7 +1,8 @@
-//! Shelves: where an after-oven robot puts a pizza down when another one would burn while it is finished.
+//! Shelves. An after-oven robot puts its pizza on a shelf if another one would burn while this one is being finished.
 //!
-//! A shelf is a station of the site's settings, with slots and no voice of its own: what lies there is known by the robots' reports. What may lie
-//! there after a robot was lost, or after its pizza was discarded, is a person's business; until they answer, the slot is not used.
+//! Shelves are defined in the site's settings. They have slots but no sensors, so the kitchen relies on the robots' reports to
+//! know their content. After a robot is lost or a pizza is discarded, a person is asked to clear the slot. The slot is not used
+//! until the person has done so.
 
 use crate::Kitchen;
 use crate::attempt::{Attempt, Outcome};
@@ -11,12 +12,12 @@ use crate::pizza::{Custody, Input, Pizza, Place, Spoiled};
 use crate::report::Job;
 
 impl Kitchen {
-    /// A slot of a shelf, and not of a device.
+    /// Returns true if the place is on a shelf and not in a device.
     pub(crate) fn is_on_shelf(&self, place: &Place) -> bool {
         self.settings().shelves.contains_key(&place.device)
     }
 
-    /// Shelf slots on which something may be put.
+    /// Returns the shelf slots that are free.
     pub(crate) fn free_shelf_slots(&self) -> Vec<Place> {
         let slots = self
             .settings()
@@ -41,7 +42,7 @@ impl Kitchen {
                     self.set_custody(id, Custody::On(shelf));
                 }
             }
-            // The robot still holds it: it is finished there, or put down once more.
+            // The robot still holds the pizza. It will finish the pizza, or try again to put it on a shelf.
             Outcome::NotStarted(_) => {}
             Outcome::Failed(_) | Outcome::Vanished(_) => {
                 self.discard(id, Spoiled::Dropped, true);
@@ -59,27 +60,29 @@ impl Kitchen {
                 }
             }
             Outcome::NotStarted(_) => {}
-            // It lies there still, or in the gripper, or on the floor: `discard` asks about the shelf.
+            // The pizza is still on the shelf, in the gripper or on the floor. `discard` asks a person to clear the shelf.
             Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, Spoiled::Dropped, true),
         }
     }
 
-    /// A pizza that was discarded while a robot put it down lies on the shelf now, or may.
-    pub(super) fn ask_about_shelved_spare(&mut self, attempt: &Attempt, outcome: &Outcome) {
+    /// Asks a person to clear a shelf slot if a pizza was discarded while a robot was putting it there, because the pizza may be
+    /// on the shelf now.
+    pub(super) fn ask_about_discarded_on_shelf(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let was_put_down = matches!(outcome, Outcome::Succeeded(_) | Outcome::Failed(_) | Outcome::Vanished(_));
         if attempt.id.task.job == Job::Shelve && was_put_down && !self.pizzas.contains(&attempt.id.task.pizza) {
             self.raise_once(Question::ClearLane { place: attempt.touches[1].clone() });
         }
     }
 
-    /// A pizza on a shelf is discarded: nobody but a person takes it away. One that a robot is fetching may come along.
+    /// Asks a person to clear the shelf slot of a discarded pizza, because robots do not clear shelves. If a robot is already
+    /// fetching the pizza, it may still take the pizza away.
     pub(crate) fn ask_about_shelf_of(&mut self, pizza: &Pizza) {
         if let Some(place) = pizza.place().filter(|p| self.is_on_shelf(p)).cloned() {
             self.raise_once(Question::ClearLane { place });
         }
     }
 
-    /// Pizzas on shelves that no robot is fetching, the first to be put there first.
+    /// Returns the pizzas on shelves that no robot is fetching, in the order in which they were put there.
     pub(crate) fn shelved(&self) -> Vec<PizzaId> {
         let mut shelved: Vec<&Pizza> = self.active_pizzas().filter(|p| p.state == crate::PizzaState::Shelved).collect();
         shelved.retain(|p| self.attempts.latest(p.id, Job::Fetch).is_none());

@@ -1,4 +1,4 @@
-//! What the end of each step means for its pizza: where it goes on, who has it, or why it is made again.
+//! Decides what happens to a pizza after each step: where it is now, and whether it continues or is remade.
 
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
@@ -8,12 +8,12 @@ use crate::report::{Content, Job};
 use crate::vocabulary::Verdict;
 use crate::{Kitchen, Life};
 
-/// So many tries of one step on one pizza are enough: then it is made again.
+/// Maximum number of attempts at one step. After that, the pizza is remade.
 const TRIES_MAX: u32 = 5;
 
 impl Kitchen {
-    /// Where the end of an attempt leads its pizza, by job.
-    pub(super) fn lead_pizza(&mut self, attempt: &Attempt, outcome: &Outcome) {
+    /// Continues with a pizza after the end of an attempt, depending on the job.
+    pub(super) fn continue_pizza(&mut self, attempt: &Attempt, outcome: &Outcome) {
         match attempt.id.task.job {
             Job::Prep => self.after_prep(attempt, outcome),
             Job::Load => self.after_load(attempt, outcome),
@@ -53,7 +53,7 @@ impl Kitchen {
         }
     }
 
-    /// A load is over: the oven decides who has the pizza.
+    /// Handles the end of a load. Where the pizza is depends on the oven's report.
     fn after_load(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let id = attempt.id.task.pizza;
         let Some(pizza) = self.pizzas.get(&id) else { return };
@@ -74,7 +74,8 @@ impl Kitchen {
         }
     }
 
-    /// The robot let go; the oven must say so too. A lost oven is believed to have it: an unload will tell.
+    /// Waits for the oven to confirm that it has the pizza, because the robot no longer holds it. If the oven is lost, the
+    /// kitchen assumes that the pizza is in the oven. The unload will show whether that is true.
     fn await_oven(&mut self, load: &Attempt, gripper: Place, slot: Place, transfer_ms: u64) {
         let (id, now) = (load.id.task.pizza, self.meta.now);
         let put_in_at = load.ended_at(now);
@@ -95,14 +96,15 @@ impl Kitchen {
         }
     }
 
-    /// The robot is gone for good. If the slot is empty it took the pizza along, or dropped it.
+    /// Decides what happens to a pizza if it is unknown how far its load got. If the oven slot is empty, the pizza is remade,
+    /// because the robot has kept or dropped it.
     fn ask_oven_after_loss(&mut self, id: PizzaId, slot: &Place) {
         let oven_speaks = self.devices.get(&slot.device).is_some_and(|d| d.life == Life::Live);
         let empty = self.lane(slot).is_some_and(|l| l.content.is_none()) && !self.has_yet_to_report(&slot.device);
         if oven_speaks && empty {
             self.discard(id, Spoiled::Lost, true);
         } else if !oven_speaks {
-            self.lose_custody(id);
+            self.mark_location_unknown(id);
         } else if let Some(pizza) = self.pizzas.get_mut(&id) {
             pizza.transfer_by = Some(self.meta.now + 2_000);
         }
@@ -122,7 +124,7 @@ impl Kitchen {
             (PizzaState::Baking, _) => self.discard(id, Spoiled::BakeFailed, true),
             (PizzaState::Uncertain, Outcome::Failed(_)) => self.discard(id, Spoiled::BakeFailed, true),
             (PizzaState::Loading | PizzaState::Uncertain, Outcome::Succeeded(_)) => {
-                // The oven was faster than its own report of the start.
+                // The end of the bake was reported before its start.
                 self.set_custody(id, Custody::On(attempt.lane().clone()));
                 self.feed_pizza(id, Input::BakeStarted);
                 self.bake_ended(id, Some(attempt));
@@ -133,7 +135,8 @@ impl Kitchen {
         }
     }
 
-    /// The bake is over, by report or by the clock (None): from then on the pizza can burn.
+    /// Records the end of a bake, after which the pizza can burn. `reported` is None if the oven has not reported the end and the
+    /// kitchen relies on its own clock.
     pub(super) fn bake_ended(&mut self, id: PizzaId, reported: Option<&Attempt>) {
         let (end, burns_at) = self.window_after(id, reported);
         if let Some(pizza) = self.pizzas.get_mut(&id) {
@@ -157,8 +160,8 @@ impl Kitchen {
             Outcome::Succeeded(_) => self.unloaded(attempt, gripper),
             _ if self.holds(&gripper, id) && self.left_too_late(id, attempt) => self.discard(id, Spoiled::Burnt, true),
             _ if self.holds(&gripper, id) => self.unloaded(attempt, gripper),
-            Outcome::NotStarted(_) => self.stays_in_oven(id),
-            Outcome::Failed(_) | Outcome::Vanished(_) if still_inside => self.stays_in_oven(id),
+            Outcome::NotStarted(_) => self.leave_in_oven(id),
+            Outcome::Failed(_) | Outcome::Vanished(_) if still_inside => self.leave_in_oven(id),
             Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, Spoiled::Dropped, true),
         }
     }
@@ -182,8 +185,9 @@ impl Kitchen {
         }
     }
 
-    /// The unload came to nothing. One that was awaited past the window has burnt meanwhile.
-    fn stays_in_oven(&mut self, id: PizzaId) {
+    /// Leaves a pizza in its oven after a failed unload. If its window ended during the unload, the pizza has burnt and is
+    /// discarded.
+    fn leave_in_oven(&mut self, id: PizzaId) {
         if self.pizzas.get(&id).is_some_and(|p| p.burn_at.is_none()) {
             return self.discard(id, Spoiled::Burnt, true);
         }
@@ -207,7 +211,7 @@ impl Kitchen {
         }
     }
 
-    /// A step that a camera judges waits for its verdict.
+    /// Makes a pizza wait for the verdict of this inspection, if its recipe contains the inspection.
     fn open_gate(&mut self, id: PizzaId, job: Job) {
         let since = self.meta.now;
         let Some(recipe) = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)) else { return };
@@ -227,7 +231,7 @@ impl Kitchen {
         self.record_verdict(attempt.id.task.pizza, attempt.id.task.job, verdict);
     }
 
-    /// The load came to nothing and the robot holds the pizza: the oven's bake is cancelled, and its end abandons the load.
+    /// Cancels the bake of a pizza that the robot still holds. Once the bake has ended, the load is abandoned as well.
     pub(crate) fn abandon_bake(&mut self, id: PizzaId) {
         match self.attempts.latest(id, Job::Bake).map(|a| a.id) {
             Some(bake) => self.request_cancel(bake),
@@ -235,11 +239,12 @@ impl Kitchen {
         }
     }
 
-    /// The oven will not bake. A robot that has not begun to load keeps its pizza; one under way is awaited.
+    /// Abandons a load because the oven will not bake. If the robot has already been told to load the pizza, the load is
+    /// cancelled, and the kitchen waits for its end. Otherwise the robot keeps the pizza.
     fn abandon_load(&mut self, id: PizzaId) {
         if let Some(load) = self.attempts.latest(id, Job::Load).map(|a| a.id) {
             self.request_cancel(load);
-            return self.lose_hung_load(id);
+            return self.mark_hung_load_unknown(id);
         }
         let Some(pizza) = self.pizzas.get_mut(&id) else { return };
         let on_robot = matches!(pizza.custody, Custody::On(_));

@@ -1,11 +1,11 @@
-//! A person in the kitchen: answers what is asked, truthfully, and does what the answer says.
+//! Simulates a person in the kitchen, who answers questions truthfully and does the work that each answer implies.
 
 use brigade_kitchen::{Command, Decision, PizzaId, Place, Question, Reply};
 
 use crate::line::Line;
 
 impl Line {
-    /// A person answers everything that is asked, truthfully, and does what the answer says.
+    /// Answers all open questions truthfully, and does the work that each answer implies.
     pub fn answer_all(&mut self) {
         for incident in self.questions() {
             let still_open = self.questions().iter().any(|i| i.id == incident.id);
@@ -16,7 +16,6 @@ impl Line {
         }
     }
 
-    /// A person's word.
     pub fn decide(&mut self, incident: u64, decision: Decision) -> Reply {
         let (actor, reason) = ("ada".to_owned(), "I looked".to_owned());
         self.request(Command::DecideIncident { incident, decision, actor, reason })
@@ -52,7 +51,7 @@ impl Line {
         }
     }
 
-    /// Where a pizza really is.
+    /// Returns the actual location of a pizza.
     pub fn whereabouts(&self, pizza: PizzaId) -> Option<Place> {
         self.world.lanes.iter().find(|(_, p)| **p == pizza).map(|(place, _)| place.clone())
     }

@@ -1,11 +1,12 @@
-//! Orders of the main backend: begun only under its lease and after it heard that they are, and never twice.
+//! Tests backend orders. They start only while the assignment lease is valid, and only after the backend has acknowledged that they are
+//! about to start. They are never made twice.
 
 use brigade_kitchen::feed::News;
 use brigade_kitchen::{BackendAnswer, Command, OrderStatus, PizzaState as S, Reply};
 
 use crate::line::Line;
 
-/// A line whose backend says nothing by itself.
+/// Returns a kitchen whose backend acknowledges outcomes only when a test calls `apply_backend_answer`.
 fn line() -> Line {
     let mut line = Line::new(1, 1, 1, 0);
     line.backend_answers = false;
@@ -13,13 +14,13 @@ fn line() -> Line {
 }
 
 fn status(line: &Line, id: &str) -> Option<OrderStatus> {
-    let open = line.kitchen().order(&id.parse().expect("an id")).map(|o| o.status);
+    let open = line.kitchen().order(&id.parse().expect("a valid ID")).map(|o| o.status);
     open.or_else(|| line.end_of(id))
 }
 
 fn acknowledge_all(line: &mut Line) {
     let last = line.kitchen().meta().feed_last;
-    line.hear_backend(last);
+    line.apply_backend_answer(last);
 }
 
 fn hold(line: &mut Line, held: bool) {
@@ -37,7 +38,7 @@ fn news(line: &Line) -> Vec<String> {
 }
 
 #[test]
-fn an_order_of_the_backend_is_begun_once_it_has_heard_that_it_is() {
+fn backend_order_starts_after_announcement_is_acknowledged() {
     let mut line = line();
     acknowledge_all(&mut line);
     line.assign("o1", &["plain"], 1);
@@ -53,31 +54,31 @@ fn an_order_of_the_backend_is_begun_once_it_has_heard_that_it_is() {
 }
 
 #[test]
-fn nothing_of_the_backend_is_begun_beyond_its_lease_and_local_orders_go_on() {
+fn expired_assignment_lease_blocks_only_unstarted_backend_orders() {
     let mut line = line();
     line.assign("first", &["plain"], 1);
     line.assign("second", &["plain"], 1);
     acknowledge_all(&mut line);
-    line.until("the first is begun", |l| status(l, "first") == Some(OrderStatus::InProgress));
+    line.until("the first order has started", |l| status(l, "first") == Some(OrderStatus::InProgress));
     hold(&mut line, true);
     line.pass(310_000);
     hold(&mut line, false);
     assert!(line.kitchen().lease_is_over());
     line.order("local", &["plain"]);
-    line.until("the local one is ready", |l| l.end_of("local") == Some(OrderStatus::Ready));
+    line.until("the local order is ready", |l| l.end_of("local") == Some(OrderStatus::Ready));
     assert_eq!(status(&line, "first"), Some(OrderStatus::Ready));
     assert_eq!(status(&line, "second"), Some(OrderStatus::Accepted));
     acknowledge_all(&mut line);
-    line.until("the backend is back", |l| l.end_of("second") == Some(OrderStatus::Ready));
+    line.until("the second order is ready", |l| l.end_of("second") == Some(OrderStatus::Ready));
     line.assert_sound();
 }
 
 #[test]
-fn what_the_backend_gave_away_is_dropped_and_not_cleared_by_the_same_answer() {
+fn order_acknowledged_and_revoked_in_same_answer_is_returned() {
     let mut line = line();
     line.assign("o1", &["plain"], 1);
     let acknowledged = line.kitchen().meta().feed_last;
-    let (lease_until, revoked) = (line.now + 300_000, vec![("o1".parse().expect("an id"), 1)]);
+    let (lease_until, revoked) = (line.now + 300_000, vec![("o1".parse().expect("a valid ID"), 1)]);
     line.tenure(Command::FollowBackend(BackendAnswer {
         lease_until,
         acknowledged,
@@ -90,17 +91,17 @@ fn what_the_backend_gave_away_is_dropped_and_not_cleared_by_the_same_answer() {
 }
 
 #[test]
-fn a_revocation_of_an_older_assignment_changes_nothing() {
+fn revocation_of_older_assignment_is_ignored() {
     let mut line = line();
     line.assign("o1", &["plain"], 3);
-    let revoked = vec![("o1".parse().expect("an id"), 2)];
+    let revoked = vec![("o1".parse().expect("a valid ID"), 2)];
     line.tenure(Command::FollowBackend(BackendAnswer { revoked, ..BackendAnswer::default() }));
     assert_eq!(status(&line, "o1"), Some(OrderStatus::Accepted));
     line.assert_sound();
 }
 
 #[test]
-fn an_assignment_that_comes_twice_is_one_order_also_after_its_end() {
+fn repeated_assignment_creates_one_order() {
     let mut line = line();
     line.assign("o1", &["plain"], 1);
     assert_eq!(line.assign("o1", &["plain"], 1), Reply::Unchanged);
@@ -109,19 +110,19 @@ fn an_assignment_that_comes_twice_is_one_order_also_after_its_end() {
     line.until("it is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     acknowledge_all(&mut line);
     assert_eq!(line.assign("o1", &["plain"], 1), Reply::Unchanged);
-    assert_eq!(news(&line), ["o1/1 READY"], "the backend hears again what it may have missed");
+    assert_eq!(news(&line), ["o1/1 READY"], "the outcome is reported again, in case the backend missed it");
     line.assert_sound();
 }
 
 #[test]
-fn an_order_that_went_back_can_be_assigned_again() {
+fn returned_order_can_be_assigned_again() {
     let mut line = line();
     line.direct("b1", brigade_kitchen::Directive::Maintain);
     line.assign("o1", &["plain"], 1);
     line.pass(15_000);
     assert_eq!(status(&line, "o1"), Some(OrderStatus::Returned));
     line.direct("b1", brigade_kitchen::Directive::Resume);
-    assert_eq!(line.assign("o1", &["plain"], 1), Reply::Unchanged, "that one was given back");
+    assert_eq!(line.assign("o1", &["plain"], 1), Reply::Unchanged, "assignment 1 was returned");
     line.backend_answers = true;
     assert!(matches!(line.assign("o1", &["plain"], 2), Reply::Placed { created: true, .. }));
     line.until("it is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
@@ -129,18 +130,18 @@ fn an_order_that_went_back_can_be_assigned_again() {
 }
 
 #[test]
-fn an_id_that_a_local_order_has_goes_back_to_the_backend() {
+fn assignment_with_id_of_local_order_is_returned() {
     let mut line = line();
     acknowledge_all(&mut line);
     line.order("o1", &["plain"]);
     line.assign("o1", &["plain"], 1);
     assert_eq!(news(&line), ["o1/1 RETURNED"]);
-    line.until("the local one is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
+    line.until("the local order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.assert_sound();
 }
 
 #[test]
-fn an_order_that_the_kitchen_refuses_goes_back_with_the_reason() {
+fn refused_assignment_is_returned() {
     let mut line = line();
     acknowledge_all(&mut line);
     assert!(matches!(line.assign("o1", &["nowhere"], 1), Reply::Refused(_)));
@@ -149,7 +150,7 @@ fn an_order_that_the_kitchen_refuses_goes_back_with_the_reason() {
 }
 
 #[test]
-fn only_the_next_few_orders_are_announced() {
+fn only_next_two_backend_orders_are_announced() {
     let mut line = line();
     for n in 0..20 {
         line.assign(&format!("o{n}"), &["plain"], 1);
@@ -157,13 +158,13 @@ fn only_the_next_few_orders_are_announced() {
     let starting = |l: &Line| news(l).iter().filter(|n| n.ends_with("STARTING")).count();
     assert_eq!(starting(&line), 2);
     acknowledge_all(&mut line);
-    line.until("one is begun", |l| l.state() == Some(S::Prepping));
-    assert_eq!(starting(&line), 1, "another one moved up");
+    line.until("one order has started", |l| l.state() == Some(S::Prepping));
+    assert_eq!(starting(&line), 1, "one more order is announced");
     line.assert_sound();
 }
 
 #[test]
-fn a_cold_start_ends_the_lease() {
+fn assignment_lease_is_invalid_after_cold_start() {
     let mut line = line();
     line.assign("o1", &["plain"], 1);
     hold(&mut line, true);
@@ -176,17 +177,17 @@ fn a_cold_start_ends_the_lease() {
 }
 
 #[test]
-fn the_backend_learns_every_status_in_order_until_it_acknowledges() {
+fn outcomes_are_kept_in_order_until_acknowledged() {
     let mut line = line();
     line.assign("o1", &["plain"], 1);
     acknowledge_all(&mut line);
     line.until("it is ready", |l| l.end_of("o1").is_some());
     let numbers: Vec<u64> = line.kitchen().feed().map(|o| o.number).collect();
     assert!(numbers.len() > 1 && numbers.windows(2).all(|pair| pair[1] == pair[0] + 1));
-    let last = *numbers.last().expect("there is news");
-    line.hear_backend(last - 1);
+    let last = *numbers.last().expect("there are outcomes");
+    line.apply_backend_answer(last - 1);
     assert_eq!(line.kitchen().feed().map(|o| o.number).collect::<Vec<_>>(), [last]);
-    line.hear_backend(last - 1);
+    line.apply_backend_answer(last - 1);
     assert_eq!(line.kitchen().feed().count(), 1);
     line.assert_sound();
 }

@@ -1,14 +1,15 @@
-//! Everything that can be done to a line, as data: drawn at random, played in order, and healed in the end.
+//! Random steps for a simulated kitchen: requests, faults and repairs. A whole sequence is generated first, and then executed. At the end,
+//! all faults are repaired.
 
 use brigade_kitchen::{Command, CommandResult, DeviceId, Directive, Life, Millis, Mode, OrderStatus};
 use proptest::prelude::*;
 
 use crate::line::Line;
 
-/// The devices of the line under test; operations name them by position.
+/// Devices of the kitchen under test. Steps refer to them by index.
 pub const DEVICES: [&str; 8] = ["b1", "b2", "oven1", "oven2", "a1", "a2", "cam1", "cam2"];
 
-/// What may happen next.
+/// One step of a random run.
 #[derive(Clone, Debug)]
 pub enum Step {
     Pass(Millis),
@@ -37,12 +38,12 @@ pub enum Step {
     TakeCharge { measured: bool },
     Answer,
     Drain(bool),
-    Ghost(u8),
+    EarlierBoot(u8),
     Acknowledge,
     FromRows,
 }
 
-/// A sequence of steps.
+/// Returns a generator for sequences of steps.
 pub fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step(), 1..100)
 }
@@ -79,7 +80,7 @@ fn step() -> impl Strategy<Value = Step> {
         2 => any::<bool>().prop_map(|measured| Step::TakeCharge { measured }),
         2 => Just(Step::Answer),
         1 => any::<bool>().prop_map(Step::Drain),
-        1 => d().prop_map(Step::Ghost),
+        1 => d().prop_map(Step::EarlierBoot),
         1 => Just(Step::Acknowledge),
         1 => Just(Step::FromRows),
     ]
@@ -89,7 +90,7 @@ fn name(device: u8) -> &'static str {
     DEVICES[usize::from(device) % DEVICES.len()]
 }
 
-/// Plays one step.
+/// Executes a step.
 pub fn play(line: &mut Line, step: &Step) {
     line.trace.push(format!("== {step:?}"));
     match step {
@@ -97,7 +98,7 @@ pub fn play(line: &mut Line, step: &Step) {
         Step::Order { items, backend } => order(line, items, *backend),
         Step::Cancel(n) => with_order(line, *n, |line, id| drop(line.cancel(id))),
         Step::Collect(n) => with_order(line, *n, |line, id| {
-            line.request(Command::CollectOrder { order: id.parse().expect("an id") });
+            line.request(Command::CollectOrder { order: id.parse().expect("a valid ID") });
         }),
         Step::Remake(n) => remake(line, *n),
         Step::Fail { device, times, drops } => {
@@ -115,17 +116,17 @@ pub fn play(line: &mut Line, step: &Step) {
         }
         Step::Direct { device, directive } => direct(line, name(*device), *directive),
         Step::Stuck(device) => {
-            let id: DeviceId = name(*device).parse().expect("an id");
+            let id: DeviceId = name(*device).parse().expect("a valid ID");
             line.judge(&id, Life::Stuck);
         }
         Step::TakeCharge { measured } => line.take_charge(*measured),
         Step::Answer => line.answer_all(),
         Step::Drain(draining) => drop(line.request(Command::Drain { draining: *draining })),
         Step::FromRows => line.restore_third(),
-        Step::Ghost(device) => line.haunt(name(*device)),
+        Step::EarlierBoot(device) => line.report_from_earlier_boot(name(*device)),
         Step::Acknowledge => {
             let upto = line.kitchen().meta().feed_last;
-            line.hear_backend(upto);
+            line.apply_backend_answer(upto);
         }
         _ => play_on_device(line, step),
     }
@@ -166,7 +167,7 @@ fn with_order(line: &mut Line, n: u8, act: impl Fn(&mut Line, &str)) {
     }
 }
 
-/// A person calls any pizza of the line bad.
+/// Requests a remake of one of the open pizzas, which `n` selects.
 fn remake(line: &mut Line, n: u8) {
     let pizzas: Vec<_> = line.kitchen().pizzas().map(|p| p.id).collect();
     if !pizzas.is_empty() {
@@ -197,9 +198,9 @@ fn direct(line: &mut Line, device: &str, directive: u8) {
     line.direct(device, directive);
 }
 
-/// Everything works again: devices are alive and honest, persons answer, and a long time passes.
+/// Repairs all faults. Then advances time and answers all questions, until no work is left or the time limit is reached.
 pub fn heal(line: &mut Line) {
-    line.trace.push("== everything heals".to_owned());
+    line.trace.push("== all faults are repaired".to_owned());
     for name in DEVICES {
         if line.device(name).faults.off {
             line.power_on(name);
@@ -228,7 +229,7 @@ pub fn heal(line: &mut Line) {
     }
 }
 
-/// What must be true at the very end.
+/// Checks the final state of a run.
 pub fn judge(line: &Line) -> Result<(), String> {
     if let Some(wrong) = line.wrong() {
         return Err(wrong);
@@ -237,23 +238,23 @@ pub fn judge(line: &Line) -> Result<(), String> {
         judge_order(line, id).map_err(|why| format!("{why}\n{}", line.tail(400)))?;
     }
     if let Some(attempt) = line.kitchen().attempts().next() {
-        return Err(format!("{} is open for ever\n{}", attempt.id, line.tail(400)));
+        return Err(format!("attempt {} is still open\n{}", attempt.id, line.tail(400)));
     }
     if let Some(third) = &line.third
         && (third.kitchen.rows() != line.kitchen().rows() || third.archive != line.main.archive)
     {
-        return Err(format!("the replica made from rows ended elsewhere\n{}", line.tail(100)));
+        return Err(format!("the replica restored from rows has a different final state\n{}", line.tail(100)));
     }
     if line.twin.kitchen.rows() != line.kitchen().rows() {
-        return Err("the replicas differ in the end".to_owned());
+        return Err("the replicas have different final states".to_owned());
     }
     Ok(())
 }
 
 fn judge_order(line: &Line, id: &brigade_kitchen::OrderId) -> Result<(), String> {
-    let Some(archived) = line.archived(id) else { return Err(format!("order {id} never ended")) };
+    let Some(archived) = line.archived(id) else { return Err(format!("order {id} never reached a final status")) };
     if line.kitchen().order(id).is_some() {
-        return Err(format!("order {id} is archived and open"));
+        return Err(format!("order {id} is archived, but still open"));
     }
     let delivered = matches!(archived.order.status, OrderStatus::Ready | OrderStatus::Collected);
     if !delivered {
@@ -261,14 +262,14 @@ fn judge_order(line: &Line, id: &brigade_kitchen::OrderId) -> Result<(), String>
     }
     for pizza in &archived.order.pizzas {
         if line.world.packed.iter().filter(|p| *p == pizza).count() != 1 {
-            return Err(format!("order {id} is ready, and its pizza {pizza} was not packed"));
+            return Err(format!("order {id} is ready, but its pizza {pizza} was not packed exactly once"));
         }
     }
-    // What was packed besides is a spare: somebody was asked to take it away.
-    let spare =
+    // Any other packed pizza of the order is surplus. A person must have been asked to remove it from the counter.
+    let surplus =
         line.world.counter.iter().find(|p| p.order == archived.order.number && !archived.order.pizzas.contains(p));
-    match spare {
-        Some(spare) => Err(format!("order {id} has a spare on the counter that nobody was told of: {spare}")),
+    match surplus {
+        Some(surplus) => Err(format!("order {id} left a surplus pizza on the counter: {surplus}")),
         None => Ok(()),
     }
 }

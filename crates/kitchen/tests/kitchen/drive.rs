@@ -1,4 +1,5 @@
-//! Time passes: devices work, the leader's part is played honestly (dispatch, leases, silence, deadlines), and reports arrive.
+//! Advances simulated time. The devices work and report, and the harness acts as the leader: it sends instructions and leases, detects
+//! silent devices, and processes deadlines.
 
 use std::collections::BTreeSet;
 
@@ -8,12 +9,13 @@ use crate::line::Line;
 use crate::model::ModelDevice;
 use crate::world::World;
 
-/// After so long without a heartbeat no new work, and after so long it is lost.
+/// Time without messages, in milliseconds, after which a device receives no new work.
 const SUSPECT_MS: Millis = 3_000;
+/// Time without messages, in milliseconds, after which a device is considered lost.
 const LOST_MS: Millis = 5_000;
 
 impl Line {
-    /// Lets time pass until something is so.
+    /// Advances time until a condition is met.
     #[track_caller]
     pub fn until(&mut self, what: &str, holds: impl Fn(&Self) -> bool) {
         for _ in 0..2_000 {
@@ -22,10 +24,10 @@ impl Line {
             }
             self.pass(100);
         }
-        panic!("it never came that {what}\n{}", self.tail(300));
+        panic!("this never happened: {what}\n{}", self.tail(300));
     }
 
-    /// Until the first open pizza is in this state.
+    /// Advances time until the first open pizza is in this state.
     #[track_caller]
     pub fn until_state(&mut self, state: PizzaState) {
         self.stop_at = Some(state);
@@ -37,7 +39,7 @@ impl Line {
         self.stop_at.is_some() && self.stop_at == self.state()
     }
 
-    /// Lets time pass.
+    /// Advances time by `ms`, or until a pizza reaches the state `stop_at`.
     pub fn pass(&mut self, ms: Millis) {
         let end = self.now + ms;
         self.tick();
@@ -47,7 +49,7 @@ impl Line {
         }
     }
 
-    /// Nothing is heard, decided or recorded for a while; devices go on with what they have.
+    /// Advances time by `ms` during an outage: devices continue with their tasks, but nothing is reported, decided or recorded.
     pub fn outage(&mut self, ms: Millis) {
         let end = self.now + ms;
         while self.now < end {
@@ -63,7 +65,7 @@ impl Line {
         let busy = self.kitchen().attempts().next().is_some() || self.devices.values().any(|d| !d.is_connected());
         let beat = self.now + if busy { 1_000 } else { 20_000 };
         let moments = self.devices.values().filter_map(ModelDevice::next_moment);
-        moments.chain(self.kitchen().next_deadline()).chain([beat]).min().expect("there is a beat")
+        moments.chain(self.kitchen().next_deadline()).chain([beat]).min().expect("there is a heartbeat")
     }
 
     pub fn tick(&mut self) {
@@ -81,7 +83,7 @@ impl Line {
             }
             passed = 0;
             self.watch_slots();
-            self.listen();
+            self.collect_reports();
             self.meet_deadlines();
             if self.index == before || self.is_stopped() {
                 return;
@@ -89,13 +91,13 @@ impl Line {
         }
     }
 
-    /// No two robots reach into one slot.
+    /// Records a violation if two robots reach into the same slot at the same time.
     fn watch_slots(&mut self) {
         let mut reached = BTreeSet::new();
         for (id, device) in &self.devices {
             for slot in device.reaches_into(self.now) {
                 if !reached.insert(slot.clone()) {
-                    self.world.violations.push(format!("{id} and another robot reach into {slot}"));
+                    self.world.violations.push(format!("{id} and another robot reached into {slot} at the same time"));
                 }
             }
         }
@@ -111,7 +113,7 @@ impl Line {
                 return;
             }
         }
-        self.fault(format!("a deadline stays due: {:?}", self.kitchen().next_deadline()));
+        self.fault(format!("a deadline is still due: {:?}", self.kitchen().next_deadline()));
     }
 
     fn judge_silence(&mut self) {
@@ -133,13 +135,14 @@ impl Line {
         }
     }
 
-    /// The monitor's word about a device, with what leases of this tenure named.
+    /// Records whether a device is live, suspect, lost or stuck, as the leader's monitor does. The command also contains the instructions
+    /// that leases have listed during this tenure.
     pub fn judge(&mut self, id: &DeviceId, life: Life) {
         let named = self.named.get(id).cloned().unwrap_or_default();
         self.tenure(Command::JudgeDevice { device: id.clone(), life, named });
     }
 
-    /// Instructions and leases go out to who is connected and known under this epoch.
+    /// Sends leases to all connected devices, and instructions to those that have confirmed the current epoch.
     fn dispatch(&mut self) {
         let epoch = self.main.kitchen.epoch();
         for (id, device) in self.devices.iter_mut().filter(|(_, d)| d.is_connected()) {
@@ -160,7 +163,7 @@ impl Line {
         }
     }
 
-    fn listen(&mut self) {
+    fn collect_reports(&mut self) {
         let ids: Vec<DeviceId> = self.devices.keys().cloned().collect();
         for id in ids {
             let device = self.devices.get_mut(&id).expect("just listed");
@@ -178,7 +181,7 @@ impl Line {
                 d.boot != Some(report.boot) || d.rev < report.rev || d.fence < report.fence || d.life != Life::Live
             });
             if news {
-                self.hear(&id, report, repeats);
+                self.record_report(&id, report, repeats);
             }
             if self.is_stopped() {
                 return;
@@ -186,8 +189,8 @@ impl Line {
         }
     }
 
-    fn hear(&mut self, id: &DeviceId, report: Report, repeats: bool) {
-        let device = self.devices.get_mut(id).expect("a device of this line");
+    fn record_report(&mut self, id: &DeviceId, report: Report, repeats: bool) {
+        let device = self.devices.get_mut(id).expect("the device exists");
         device.sent.push(report.clone());
         let late = device.sent.len().checked_sub(3).map(|n| device.sent[n].clone());
         self.tenure(Command::RecordReport { device: id.clone(), report: report.clone() });
@@ -199,24 +202,24 @@ impl Line {
         }
     }
 
-    /// A message of a former life, or of another device with the same id, arrives.
-    pub fn haunt(&mut self, id: &str) {
+    /// Delivers a report with an earlier boot ID. The kitchen can't tell whether this is a late message or another device with the same ID.
+    pub fn report_from_earlier_boot(&mut self, id: &str) {
         let device = self.device(id);
         let report = Report { boot: device.boot.saturating_sub(1), ..device.report(&World::default()) };
-        let known = self.kitchen().device(&id.parse::<DeviceId>().expect("an id"));
+        let known = self.kitchen().device(&id.parse::<DeviceId>().expect("a valid ID"));
         if known.is_some_and(|d| d.former_boots.contains(&report.boot)) {
-            self.tenure(Command::RecordReport { device: id.parse().expect("an id"), report });
+            self.tenure(Command::RecordReport { device: id.parse().expect("a valid ID"), report });
         }
     }
 
-    /// Switches a device off and, after so long, on again: another life.
-    pub fn reboot(&mut self, id: &str, dark_ms: Millis) {
+    /// Switches a device off, and on again after `off_ms` with a new boot ID.
+    pub fn reboot(&mut self, id: &str, off_ms: Millis) {
         self.device(id).power_off();
-        self.pass(dark_ms);
+        self.pass(off_ms);
         self.power_on(id);
     }
 
-    /// It has power again: another life.
+    /// Switches a device on, with a new boot ID.
     pub fn power_on(&mut self, id: &str) {
         let boot = self.device(id).boot + 1;
         self.device(id).power_on(boot);

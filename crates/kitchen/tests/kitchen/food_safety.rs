@@ -1,4 +1,4 @@
-//! The food-safety record: what is on it, that its chain holds, and that every replica writes the same.
+//! Tests the content and the hash chain of the food-safety record. All replicas must write the same lines.
 
 use std::collections::BTreeMap;
 
@@ -8,26 +8,27 @@ use sha2::{Digest, Sha256};
 
 use crate::line::Line;
 
-/// The lines of the record, as a replica's archive holds them.
+/// Returns the lines of the record from a replica's archive.
 fn lines(line: &Line) -> Vec<String> {
     let records = line.kitchen().meta().food.records;
     let row = |number| line.main.archive.get(&archive_key(number)).expect("the archive has every record");
     (1..=records).map(|number| KeptRecord::read(row(number)).expect("it can be read").line).collect()
 }
 
-/// A column of a line.
+/// Returns the value of one column in a line.
 #[track_caller]
 fn field(line: &str, column: &str) -> String {
-    let at = COLUMNS.iter().position(|c| *c == column).expect("a column");
-    text::fields(line).expect("a line of CSV")[at].clone()
+    let at = COLUMNS.iter().position(|c| *c == column).expect("a known column");
+    text::fields(line).expect("a valid CSV line")[at].clone()
 }
 
-/// What anybody can check who has the lines and SHA-256: each names its predecessor's hash, and has that of its own text.
+/// Checks the hash chain, using only the lines and SHA-256. Each line contains the hash of the previous line, and ends with the hash of its
+/// own text.
 #[track_caller]
 fn assert_chained(line: &Line) {
     let mut before = GENESIS.to_owned();
     for (n, line) in lines(line).iter().enumerate() {
-        let (body, hash) = line.rsplit_once(',').expect("a hash at its end");
+        let (body, hash) = line.rsplit_once(',').expect("the line ends with a hash");
         let computed: String = Sha256::digest(body).iter().map(|b| format!("{b:02x}")).collect();
         assert_eq!((hash, body.rsplit_once(',').unwrap().1), (computed.as_str(), before.as_str()), "{line}");
         assert_eq!(field(line, "seq"), (n + 1).to_string());
@@ -37,7 +38,7 @@ fn assert_chained(line: &Line) {
 }
 
 #[test]
-fn a_packed_pizza_is_on_record_with_devices_times_temperature_and_verdicts() {
+fn packed_pizza_has_complete_record() {
     let mut line = Line::new(1, 1, 1, 1);
     line.device("oven1").temp_dc = Some(3_184);
     line.order("o1", &["seen"]);
@@ -76,7 +77,7 @@ fn a_packed_pizza_is_on_record_with_devices_times_temperature_and_verdicts() {
         times.is_sorted() && times.iter().all(|t| t.starts_with("2023-11-14T22:1") && t.ends_with('Z')),
         "{times:?}"
     );
-    assert!(of("out_of_oven_s").parse::<f64>().is_ok_and(|s| s < 40.0), "within its window");
+    assert!(of("out_of_oven_s").parse::<f64>().is_ok_and(|s| s < 40.0), "it left the oven within its window");
     assert!(
         of("attempts").contains("bake#1 oven1 ") && of("attempts").contains(" SUCCEEDED 318.4C"),
         "{}",
@@ -87,7 +88,7 @@ fn a_packed_pizza_is_on_record_with_devices_times_temperature_and_verdicts() {
 }
 
 #[test]
-fn an_oven_without_a_sensor_leaves_the_temperature_empty() {
+fn temperature_is_empty_if_oven_has_no_sensor() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until("it is ready", |l| l.end_of("o1").is_some());
@@ -99,14 +100,14 @@ fn an_oven_without_a_sensor_leaves_the_temperature_empty() {
 }
 
 #[test]
-fn a_burnt_pizza_and_its_remake_are_two_records() {
+fn burnt_pizza_and_remake_have_separate_records() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
     line.direct("a1", Directive::Hold);
     line.until("it burns", |l| l.kitchen().meta().discarded == 1);
     line.direct("a1", Directive::Resume);
-    line.until("its remake is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
+    line.until("the remake is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     let records = lines(&line);
     let told: Vec<[String; 4]> =
         records.iter().map(|r| ["generation", "ended", "reason", "bake_s"].map(|column| field(r, column))).collect();
@@ -117,7 +118,7 @@ fn a_burnt_pizza_and_its_remake_are_two_records() {
 }
 
 #[test]
-fn what_still_ran_when_a_pizza_was_discarded_is_on_its_record() {
+fn record_of_discarded_pizza_includes_running_attempts() {
     let mut line = Line::new(2, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
@@ -132,7 +133,7 @@ fn what_still_ran_when_a_pizza_was_discarded_is_on_its_record() {
 }
 
 #[test]
-fn a_pizza_that_nobody_began_leaves_no_record() {
+fn pizza_cancelled_before_start_has_no_record() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.order("o2", &["plain"]);
@@ -144,7 +145,7 @@ fn a_pizza_that_nobody_began_leaves_no_record() {
 }
 
 #[test]
-fn a_persons_word_about_a_pizza_is_on_its_record() {
+fn record_includes_decisions_by_people() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["strict"]);
     while line.end_of("o1").is_none() {
@@ -160,35 +161,35 @@ fn a_persons_word_about_a_pizza_is_on_its_record() {
 }
 
 #[test]
-fn the_chain_goes_on_over_many_orders_and_a_replica_that_was_made_from_rows() {
+fn replica_restored_from_rows_continues_hash_chain() {
     let mut line = Line::mixed();
     for n in 0..4 {
         line.order(&format!("first{n}"), &["plain", "plain"]);
     }
     line.until("half are done", |l| (0..4).all(|n| l.end_of(&format!("first{n}")).is_some()));
-    // A snapshot or a restart: nothing but the rows.
+    // After a restart or the installation of a snapshot, a replica has only the rows.
     line.restore_third();
     line.take_charge(true);
     line.order("second", &["plain", "plain", "plain"]);
     line.until("all are done", |l| l.end_of("second").is_some());
     assert!(line.kitchen().meta().food.records >= 11);
     assert_chained(&line);
-    let third = line.third.as_ref().expect("it was made");
+    let third = line.third.as_ref().expect("it was restored above");
     assert_eq!(third.kitchen.meta().food, line.kitchen().meta().food);
     assert_eq!((&line.twin.archive, &third.kitchen), (&line.main.archive, line.kitchen()));
     line.assert_sound();
 }
 
 #[test]
-fn a_data_directory_of_an_earlier_release_opens_and_its_chain_begins() {
+fn new_hash_chain_is_started_if_data_directory_has_no_food_safety_record() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
-    // What an earlier release wrote lacks the new fields of the meta row, of pizzas and of past attempts.
+    // Earlier releases wrote the meta row and the pizzas without these fields.
     let stripped = line.kitchen().rows().into_iter().map(|(key, value)| {
         let without = |names: &[&str]| {
-            let mut fields: BTreeMap<String, serde_json::Value> = rows::decode(&value).expect("a row has names");
-            names.iter().for_each(|name| drop(fields.remove(*name).expect("it is there today")));
+            let mut fields: BTreeMap<String, serde_json::Value> = rows::decode(&value).expect("rows have named fields");
+            names.iter().for_each(|name| drop(fields.remove(*name).expect("current rows have this field")));
             rows::encode(&fields)
         };
         let value = match key[0] {
@@ -198,7 +199,7 @@ fn a_data_directory_of_an_earlier_release_opens_and_its_chain_begins() {
         };
         (key, value)
     });
-    let old = Kitchen::from_rows(stripped).expect("it opens");
+    let old = Kitchen::from_rows(stripped).expect("old rows can be read");
     assert_eq!((old.meta().food.records, old.meta().food.head()), (0, GENESIS));
     assert_eq!(old.pizzas().next().map(|p| p.recipe_version), Some(0));
 }

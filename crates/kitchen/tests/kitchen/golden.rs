@@ -1,6 +1,6 @@
-//! The table of states × inputs of the pizza's machine, as a file that a reader and a reviewer can look at.
+//! Compares the transitions of the pizza state machine with a golden file, so that every change can be reviewed.
 //!
-//! `UPDATE_GOLDEN=1 cargo test --package brigade-kitchen --test kitchen golden` writes it anew.
+//! `UPDATE_GOLDEN=1 cargo test --package brigade-kitchen --test kitchen golden` rewrites the file.
 
 use brigade_kitchen::PizzaState;
 use brigade_kitchen::pizza::{Input, advance};
@@ -8,7 +8,7 @@ use brigade_kitchen::pizza::{Input, advance};
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/golden/pizza_states.txt");
 
 fn table() -> String {
-    let mut text = String::from("# state × input → next state; what is missing has no meaning and changes nothing\n");
+    let mut text = String::from("# state × input → next state; inputs that are not listed have no effect\n");
     for state in PizzaState::ALL {
         text.push_str(&format!("\n{state:?}\n"));
         for input in Input::ALL {
@@ -21,17 +21,17 @@ fn table() -> String {
 }
 
 #[test]
-fn the_table_of_states_is_the_one_on_file() {
+fn pizza_states_match_golden_file() {
     let table = table();
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        std::fs::write(FILE, &table).expect("the golden file can be written");
+        std::fs::write(FILE, &table).expect("the golden file must be writable");
     }
     let on_file = std::fs::read_to_string(FILE).unwrap_or_default();
-    assert_eq!(on_file, table, "the machine changed: look at it, then bless it with UPDATE_GOLDEN=1");
+    assert_eq!(on_file, table, "review the changed transitions, then accept them with UPDATE_GOLDEN=1");
 }
 
 #[test]
-fn packed_is_the_only_state_that_nothing_leaves() {
+fn packed_is_the_only_final_state() {
     let is_end = |s: &PizzaState| Input::ALL.iter().all(|i| advance(*s, *i).is_none());
     assert_eq!(PizzaState::ALL.into_iter().filter(is_end).collect::<Vec<_>>(), [PizzaState::Packed]);
 }

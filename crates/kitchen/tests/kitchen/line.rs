@@ -1,6 +1,6 @@
-//! The harness: a kitchen with its replica, model devices in a world, and the leader's part played honestly.
+//! The test harness: a kitchen with two replicas, model devices in a simulated world, and a simulated leader.
 //!
-//! After every entry the invariants hold, the replica agrees, and the rows written so far are the kitchen's rows.
+//! After every entry, the harness checks the invariants, compares the replicas, and compares the written rows with the state in memory.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use brigade_kitchen::{
 use crate::model::ModelDevice;
 use crate::world::World;
 
-/// One replica, with the rows that it has written.
+/// A replica, with the rows that it has written.
 #[derive(Clone, Default)]
 pub struct Replica {
     pub kitchen: Kitchen,
@@ -35,10 +35,10 @@ impl Replica {
     }
 }
 
-/// A recipe whose pizza is done in half a minute.
+/// Returns a recipe for a pizza that is ready in about half a minute.
 pub fn quick(id: &str, gate: Gate) -> Recipe {
     Recipe {
-        id: id.parse().expect("a test's id is an id"),
+        id: id.parse().expect("a valid ID"),
         version: 0,
         title: id.to_owned(),
         prep_ms: 4_000,
@@ -52,7 +52,7 @@ pub fn quick(id: &str, gate: Gate) -> Recipe {
     }
 }
 
-/// The kitchen, its devices and its leader.
+/// The kitchen under test, with its devices and its leader.
 pub struct Line {
     pub main: Replica,
     pub twin: Replica,
@@ -69,19 +69,20 @@ pub struct Line {
     pub named: BTreeMap<DeviceId, BTreeMap<InstructionId, Millis>>,
     pub boots: u64,
     pub worked_at: Millis,
-    /// Time stops as soon as the first open pizza is in this state, even if it would leave it within the same moment.
+    /// Simulated time stops as soon as the first open pizza reaches this state, even if the pizza would leave it immediately.
     pub stop_at: Option<PizzaState>,
-    /// The main backend answers at once whenever the kitchen waits for it.
+    /// If true, the main backend answers immediately whenever the kitchen is waiting for it.
     pub backend_answers: bool,
 }
 
 impl Line {
-    /// Nothing but settings and the menu: plain (no camera), seen (a camera is wanted) and strict (required).
+    /// Returns a kitchen with settings and recipes, but without devices. The recipes are `plain` (no camera), `seen` (inspected if
+    /// possible) and `strict` (inspection required).
     pub fn bare() -> Self {
         Self::under(Rules::NEWEST)
     }
 
-    /// The same by these rules.
+    /// Like `bare`, but with the given rules version.
     pub fn under(rules: Rules) -> Self {
         let mut line = Self {
             main: Replica::default(),
@@ -104,7 +105,7 @@ impl Line {
         };
         line.take_charge(true);
         line.tenure(Command::RaiseRules { to: rules });
-        line.hear_backend(0);
+        line.apply_backend_answer(0);
         for (id, gate) in [("plain", Gate::None), ("seen", Gate::Wanted), ("strict", Gate::Required)] {
             line.request(Command::PutRecipe { recipe: quick(id, gate) });
         }
@@ -112,7 +113,7 @@ impl Line {
         line
     }
 
-    /// A line of so many robots before the ovens, ovens of one slot, robots after the ovens, and cameras.
+    /// Returns a kitchen with the given numbers of before-oven robots, ovens with one slot, after-oven robots and cameras.
     pub fn new(before: u8, ovens: u8, after: u8, cameras: u8) -> Self {
         let mut line = Self::bare();
         let kinds = [
@@ -130,7 +131,7 @@ impl Line {
         line
     }
 
-    /// The line of the random runs: two of each, the second oven and the second robots with two lanes.
+    /// Returns the kitchen for random runs: two devices of each kind. The second oven and the second robot of each kind have two lanes.
     pub fn mixed() -> Self {
         let mut line = Self::new(1, 1, 1, 2);
         line.install("b2", DeviceKind::BeforeOven, 2);
@@ -140,12 +141,12 @@ impl Line {
         line
     }
 
-    /// A new device announces itself.
+    /// Adds a device, and records its facts.
     pub fn install(&mut self, id: &str, kind: DeviceKind, lanes: u8) {
         self.install_device(id, kind, lanes, |_| {});
     }
 
-    /// A new device with one lane that says something else about itself.
+    /// Adds a device with one lane, after `change` has adjusted its facts.
     pub fn install_with(&mut self, id: &str, kind: DeviceKind, change: impl FnOnce(&mut Facts)) {
         self.install_device(id, kind, 1, change);
     }
@@ -163,22 +164,21 @@ impl Line {
         &self.main.kitchen
     }
 
-    /// A model device by name.
     pub fn device(&mut self, id: &str) -> &mut ModelDevice {
-        self.devices.get_mut(&id.parse::<DeviceId>().expect("an id")).expect("a device of this line")
+        self.devices.get_mut(&id.parse::<DeviceId>().expect("a valid ID")).expect("the device exists")
     }
 
-    /// A device as the kitchen knows it.
+    /// Returns the kitchen's record of a device.
     pub fn known(&self, id: &str) -> &brigade_kitchen::Device {
-        self.kitchen().device(&id.parse().expect("an id")).expect("the kitchen knows it")
+        self.kitchen().device(&id.parse().expect("a valid ID")).expect("the kitchen knows it")
     }
 
-    /// A client's or operator's entry.
+    /// Applies a command from a client or an operator.
     pub fn request(&mut self, command: Command) -> Reply {
         self.apply(None, command)
     }
 
-    /// An entry of the present tenure.
+    /// Applies a command from the node in charge.
     pub fn tenure(&mut self, command: Command) -> Reply {
         self.apply(Some(self.kitchen().epoch()), command)
     }
@@ -208,20 +208,21 @@ impl Line {
         let waits = lease_ends && self.kitchen().orders().any(|o| o.is_returnable());
         if starting.is_some() || waits {
             let acknowledged = starting.map_or(0, |o| o.number);
-            self.hear_backend(acknowledged);
+            self.apply_backend_answer(acknowledged);
         }
     }
 
-    /// The main backend answers: it has the outcomes up to this number, and its orders may be begun for five minutes.
-    pub fn hear_backend(&mut self, acknowledged: u64) {
+    /// Applies an answer from the main backend. It acknowledges the outcomes up to `acknowledged`, and allows backend orders to start
+    /// during the next five minutes.
+    pub fn apply_backend_answer(&mut self, acknowledged: u64) {
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, acknowledged, ..BackendAnswer::default() }));
     }
 
-    /// The main backend gives the kitchen an order.
+    /// Assigns a backend order to the kitchen.
     pub fn assign(&mut self, id: &str, items: &[&str], assignment: u64) -> Reply {
-        let items = items.iter().map(|r| r.parse().expect("an id")).collect();
-        let id: OrderId = id.parse().expect("an id");
+        let items = items.iter().map(|r| r.parse().expect("a valid ID")).collect();
+        let id: OrderId = id.parse().expect("a valid ID");
         let assigned = AssignedOrder { id: id.clone(), assignment, items, priority: 0, promise_ms: 1_800_000 };
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, ..BackendAnswer::default() }));
@@ -242,12 +243,12 @@ impl Line {
         }
         let written = self.main.written.iter().map(|(k, v)| (k.clone(), v.clone()));
         if !written.eq(self.main.kitchen.rows()) {
-            self.fault("the rows written so far are not the kitchen's rows".to_owned());
+            self.fault("the rows written so far do not match the kitchen".to_owned());
         }
         if let Some(third) = &mut self.third
             && (third.apply(self.index, entry) != *applied || third.kitchen.meta() != self.main.kitchen.meta())
         {
-            self.fault("the replica that was made from rows differs".to_owned());
+            self.fault("the replica restored from rows differs".to_owned());
         }
     }
 
@@ -256,25 +257,25 @@ impl Line {
         self.faults.push(why);
     }
 
-    /// What went wrong so far, in the harness's and the world's eyes.
+    /// Returns the first fault or violation with the end of the trace, or None if there has not been any.
     pub fn wrong(&self) -> Option<String> {
         let all: Vec<&String> = self.faults.iter().chain(&self.world.violations).collect();
         all.first().map(|first| format!("{first}\n{}", self.tail(400)))
     }
 
-    /// The last lines of what happened.
+    /// Returns the last lines of the trace.
     pub fn tail(&self, lines: usize) -> String {
         self.trace[self.trace.len().saturating_sub(lines)..].join("\n")
     }
 
-    /// Ends a scenario: nothing may have gone wrong on the way.
+    /// Panics if there has been any fault or violation. Every scenario ends with this check.
     pub fn assert_sound(&self) {
         if let Some(wrong) = self.wrong() {
             panic!("{wrong}");
         }
     }
 
-    /// Another node takes charge.
+    /// Puts another node in charge.
     pub fn take_charge(&mut self, gap_measured: bool) {
         self.request(Command::TakeCharge {
             node: 1 + self.index % 3,
@@ -293,10 +294,10 @@ impl Line {
         self.request(Command::Configure { settings });
     }
 
-    /// Places a local order of these recipes.
+    /// Places a local order for these recipes.
     pub fn order(&mut self, id: &str, items: &[&str]) -> Reply {
-        let items = items.iter().map(|r| r.parse().expect("an id")).collect();
-        let new = NewOrder { id: id.parse().expect("an id"), items, priority: 0, promise_ms: None };
+        let items = items.iter().map(|r| r.parse().expect("a valid ID")).collect();
+        let new = NewOrder { id: id.parse().expect("a valid ID"), items, priority: 0, promise_ms: None };
         let order = new.id.clone();
         let reply = self.request(Command::PlaceOrder(new));
         if matches!(reply, Reply::Placed { created: true, .. }) {
@@ -305,43 +306,49 @@ impl Line {
         reply
     }
 
-    /// Takes an order back.
     pub fn cancel(&mut self, id: &str) -> Reply {
-        self.request(Command::CancelOrder { order: id.parse().expect("an id"), reason: "changed my mind".to_owned() })
+        self.request(Command::CancelOrder {
+            order: id.parse().expect("a valid ID"),
+            reason: "changed my mind".to_owned(),
+        })
     }
 
-    /// An operator's word about a device.
+    /// Applies an operator's directive to a device.
     pub fn direct(&mut self, id: &str, directive: Directive) -> Reply {
-        self.request(Command::DirectDevice { device: id.parse().expect("an id"), directive, actor: "op".to_owned() })
+        self.request(Command::DirectDevice {
+            device: id.parse().expect("a valid ID"),
+            directive,
+            actor: "op".to_owned(),
+        })
     }
 
-    /// An order that ended.
+    /// Returns an archived order.
     pub fn archived(&self, id: &OrderId) -> Option<ArchivedOrder> {
         let bytes = self.main.archive.get(&brigade_kitchen::order::archive_key(id))?;
         Some(rows::decode(bytes).expect("the archive can be read"))
     }
 
-    /// How an order ended.
+    /// Returns the final status of an archived order.
     pub fn end_of(&self, id: &str) -> Option<OrderStatus> {
-        self.archived(&id.parse().expect("an id")).map(|a| a.order.status)
+        self.archived(&id.parse().expect("a valid ID")).map(|a| a.order.status)
     }
 
-    /// The first open pizza.
+    /// Returns the first open pizza.
     pub fn pizza(&self) -> &brigade_kitchen::Pizza {
         self.kitchen().pizzas().next().expect("an open pizza")
     }
 
-    /// The state of the present generation of an item of the first open order.
+    /// Returns the state of the first open pizza.
     pub fn state(&self) -> Option<PizzaState> {
         self.kitchen().pizzas().next().map(|p| p.state)
     }
 
-    /// Open incidents.
+    /// Returns the open incidents.
     pub fn questions(&self) -> Vec<Incident> {
         self.kitchen().incidents().filter(|i| i.answer.is_none()).cloned().collect()
     }
 
-    /// A replica is made from this one's rows and goes on from here.
+    /// Creates a third replica from the rows of the first one. The new replica applies all further entries.
     pub fn restore_third(&mut self) {
         match Kitchen::from_rows(self.kitchen().rows()) {
             Ok(kitchen) => {
@@ -353,7 +360,7 @@ impl Line {
     }
 }
 
-/// An entry in one line.
+/// Describes a command in one line.
 fn brief(command: &Command) -> String {
     match command {
         Command::RecordReport { device, report } => {

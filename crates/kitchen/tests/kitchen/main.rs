@@ -1,7 +1,7 @@
-//! Tests of the kitchen's core with model devices: no broker, no disk, no clock. Time passes only when a test says so.
+//! Tests the kitchen's state machine with model devices, without a broker, disk or clock. Time passes only when a test advances it.
 //!
-//! `line` is the harness (kitchen, replicas, model devices, the leader's part), `model` one device, `world` what really
-//! happened. `properties` breaks everything at random; the other modules are scenarios, each named after what it proves.
+//! `line` is the harness (kitchen, replicas, model devices, leader), `model` is one device, and `world` records what physically happened.
+//! `properties` injects random faults. The other modules contain tests, and are named after their subjects.
 
 mod access;
 mod answers;

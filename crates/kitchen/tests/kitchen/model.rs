@@ -1,5 +1,5 @@
-//! One model device: it obeys the device protocol at the level of `kitchen::Report`, and can be broken in every way that a
-//! test needs. It never sees the kitchen: it is told, leased and asked for its report by `line`.
+//! A model device. It follows the device protocol at the level of `kitchen::Report`, and can simulate every fault that the tests need. It
+//! has no access to the kitchen: `line` passes it instructions and leases, and collects its reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,9 +11,9 @@ use brigade_kitchen::{
 
 use crate::world::{World, place};
 
-/// How long a lease holds.
+/// Duration of a lease, in milliseconds.
 pub const LEASE_MS: Millis = 3_000;
-/// How long after its lease a task with `after` may start.
+/// How long a task with `after` may still start after its lease has ended, in milliseconds.
 const ORPHAN_MS: Millis = 10_000;
 
 /// A task on the device.
@@ -30,36 +30,35 @@ pub struct ModelTask {
     moved: bool,
 }
 
-/// What is wrong with the device. All false or empty: it is honest and works.
+/// Simulated faults of a device.
 #[derive(Clone, Debug, Default)]
 pub struct Faults {
-    /// Its cable is out: it hears nothing, nobody hears it, and it goes on with what it may.
+    /// The device is disconnected, but continues with the tasks that its leases allow.
     pub cut: bool,
-    /// It has no power.
+    /// The device has no power.
     pub off: bool,
-    /// Its heart beats and nothing else moves.
+    /// The device sends heartbeats, but does nothing else.
     pub hung: bool,
-    /// Motion hangs and so does its watchdog; it hears, and shows the same task for ever.
+    /// The device's motion and watchdog hang. The device still receives instructions, but its task never makes progress.
     pub frozen: bool,
-    /// Its reports are lost for so many rounds, while its heart beats.
+    /// Number of upcoming rounds in which the harness ignores the device's report, as if it had been lost. Heartbeats still arrive.
     pub mute: u32,
-    /// So many next tasks fail.
+    /// Number of upcoming tasks that will fail.
     pub fail: u32,
-    /// A failing task drops the pizza.
+    /// True if failing tasks drop the pizza.
     pub drops: bool,
-    /// So many next starts are refused.
+    /// Number of upcoming tasks that the device will refuse, and the result that it reports for them.
     pub refuse: Option<(u32, Option<CommandResult>)>,
-    /// What a camera says instead of PASS, so many times.
+    /// Number of upcoming inspections that return a verdict other than PASS, and this verdict.
     pub verdicts: (u32, &'static str),
-    /// A task takes so many percent of the time that it should take.
+    /// Duration of tasks, as a percentage of the planned time.
     pub slow_percent: u64,
-    /// Every report is delivered twice, and once more late.
+    /// Every report is delivered twice, followed by an older one.
     pub repeats: bool,
-    /// An oven's sensor sees nothing, whatever lies there.
+    /// The oven's sensors detect nothing, even in a full slot.
     pub blind: bool,
 }
 
-/// A model device.
 pub struct ModelDevice {
     pub id: DeviceId,
     pub facts: Facts,
@@ -70,9 +69,9 @@ pub struct ModelDevice {
     pub mode: Mode,
     pub estop: bool,
     pub held: bool,
-    /// What its sensor says at the end of a bake, in tenths of a degree Celsius.
+    /// Temperature that an oven reports at the end of a bake, in tenths of a degree Celsius.
     pub temp_dc: Option<i32>,
-    /// An oven: when its bakes began and ended, once they are over.
+    /// Start and end times that an oven reports for finished bakes.
     pub ages: Option<Ages>,
     pub tasks: BTreeMap<AttemptId, ModelTask>,
     pub last: Option<Report>,
@@ -101,7 +100,7 @@ impl ModelDevice {
             orphan_ms: 10_000,
         };
         Self {
-            id: id.parse().expect("a test's id is an id"),
+            id: id.parse().expect("a valid ID"),
             facts,
             faults: Faults { slow_percent: 100, ..Faults::default() },
             boot,
@@ -123,12 +122,12 @@ impl ModelDevice {
         }
     }
 
-    /// True when the controller can talk to it.
+    /// Returns true if the controller can reach the device.
     pub fn is_connected(&self) -> bool {
         !self.faults.cut && !self.faults.off
     }
 
-    /// Power off: what it was doing is over, and what it knew is gone.
+    /// Switches the device off. It stops all tasks and forgets everything.
     pub fn power_off(&mut self) {
         self.faults.off = true;
         self.tasks.clear();
@@ -142,14 +141,14 @@ impl ModelDevice {
         self.last = None;
     }
 
-    /// Power on: another life.
+    /// Switches the device on, with a new boot ID.
     pub fn power_on(&mut self, boot: u64) {
         self.faults.off = false;
         self.boot = boot;
         self.rev = 0;
     }
 
-    /// The answer to a heartbeat.
+    /// Receives a lease for a heartbeat that was sent at `now`.
     pub fn lease(&mut self, epoch: Epoch, now: Millis, open: BTreeSet<InstructionId>) {
         if epoch >= self.fence && !self.faults.hung {
             self.fence = epoch;
@@ -157,7 +156,7 @@ impl ModelDevice {
         }
     }
 
-    /// One instruction.
+    /// Receives an instruction.
     pub fn receive(&mut self, instruction: &Instruction, epoch: Epoch, now: Millis, world: &World) {
         if self.faults.hung || instruction.boot != self.boot || epoch < self.fence {
             return;
@@ -211,7 +210,7 @@ impl ModelDevice {
             return self.answer(id, CommandResult::Duplicate);
         }
         let objection = self.objection(task, world);
-        // Also one that is refused never starts: the refusal is the device's word.
+        // A refused task must never start later, because the kitchen relies on the refusal.
         self.ever.insert(task.attempt);
         if let Some(refusal) = objection {
             return self.answer(id, refusal);
@@ -258,7 +257,7 @@ impl ModelDevice {
 
     fn cancel(&mut self, attempt: AttemptId) -> CommandResult {
         match self.tasks.get_mut(&attempt) {
-            // What moves food is not torn away from it: only a preparation stops in the middle.
+            // Only a preparation can be cancelled once it has started. All other tasks run to completion.
             Some(task) if !task.state.is_over() => {
                 if task.state != TaskState::Waiting && task.task.action != Action::Prep {
                     return CommandResult::RejectedUnsupported;
@@ -275,13 +274,13 @@ impl ModelDevice {
         CommandResult::Done
     }
 
-    /// The oven slots that it reaches into at this moment. A hung one stops at its watchdog all the same.
+    /// Returns the oven slots that the device is reaching into. Its watchdog stops the motion even if the device hangs.
     pub fn reaches_into(&self, now: Millis) -> Vec<Place> {
         let moves = |t: &&ModelTask| t.state == TaskState::Running && now <= t.stops_at;
         self.tasks.values().filter(moves).filter_map(|t| t.task.params.oven.clone()).collect()
     }
 
-    /// When something will happen here by itself.
+    /// Returns the time at which the device's state will next change, unless it receives a message before.
     pub fn next_moment(&self) -> Option<Millis> {
         let moment = |t: &ModelTask| match t.state {
             TaskState::Waiting => Some(t.expires_at),
@@ -295,7 +294,7 @@ impl ModelDevice {
         self.tasks.values().filter_map(moment).min()
     }
 
-    /// Goes on with its tasks. `paused_ms` of the time since the last call was spent standing still.
+    /// Continues the device's tasks. If the device is stopped, they are delayed by `paused_ms`, the time since the last call.
     pub fn work(&mut self, now: Millis, paused_ms: Millis, world: &mut World) {
         if self.faults.off || self.faults.hung || self.faults.frozen {
             return self.delay(paused_ms);
@@ -328,16 +327,16 @@ impl ModelDevice {
         if task.state == TaskState::Running && now > task.stops_at {
             return self.finish(id, TaskState::Failed, "WATCHDOG");
         }
-        let stands = self.estop && task.task.action != Action::Bake;
-        let Some(task) = self.tasks.get(&id).filter(|t| t.state == TaskState::Running && !stands).cloned() else {
+        let is_stopped = self.estop && task.task.action != Action::Bake;
+        let Some(task) = self.tasks.get(&id).filter(|t| t.state == TaskState::Running && !is_stopped).cloned() else {
             return;
         };
         if !task.moved && now >= task.half_at {
-            self.do_half(id, &task, world);
+            self.complete_first_half(id, &task, world);
         }
         let running = self.tasks.get(&id).is_some_and(|t| t.state == TaskState::Running);
         if running && now >= task.end_at {
-            self.do_rest(id, &task, world);
+            self.complete_second_half(id, &task, world);
         }
     }
 
@@ -354,7 +353,7 @@ impl ModelDevice {
 
     fn start(&mut self, id: AttemptId, now: Millis, world: &mut World) {
         world.start(id, &self.id);
-        let task = self.tasks.get_mut(&id).expect("the caller saw it");
+        let task = self.tasks.get_mut(&id).expect("the caller has checked that the task exists");
         let ms = task.task.params.ms * self.faults.slow_percent / 100;
         task.state = TaskState::Running;
         task.half_at = now + ms / 2;
@@ -371,8 +370,8 @@ impl ModelDevice {
         }
     }
 
-    /// Half-way: what is to be moved moves now, or falls.
-    fn do_half(&mut self, id: AttemptId, task: &ModelTask, world: &mut World) {
+    /// Completes the first half of a task, at the end of which the pizza is moved or the task fails.
+    fn complete_first_half(&mut self, id: AttemptId, task: &ModelTask, world: &mut World) {
         if self.faults.fail > 0 {
             self.faults.fail -= 1;
             if self.faults.drops && task.task.action != Action::Bake {
@@ -400,7 +399,7 @@ impl ModelDevice {
         }
     }
 
-    fn do_rest(&mut self, id: AttemptId, task: &ModelTask, world: &mut World) {
+    fn complete_second_half(&mut self, id: AttemptId, task: &ModelTask, world: &mut World) {
         let own = place(&self.id, task.task.lane);
         match task.task.action {
             Action::Finish if world.lanes.get(&own) == Some(&id.task.pizza) => {
@@ -410,9 +409,9 @@ impl ModelDevice {
             }
             Action::Finish => self.finish(id, TaskState::Failed, "NOT_THERE"),
             Action::Inspect => {
-                let (left, lie) = self.faults.verdicts;
+                let (left, verdict) = self.faults.verdicts;
                 self.faults.verdicts.0 = left.saturating_sub(1);
-                self.finish(id, TaskState::Finished, if left > 0 { lie } else { "PASS" });
+                self.finish(id, TaskState::Finished, if left > 0 { verdict } else { "PASS" });
             }
             _ => self.finish(id, TaskState::Finished, ""),
         }
@@ -425,7 +424,7 @@ impl ModelDevice {
         }
     }
 
-    /// What it would say now: a new revision where something changed.
+    /// Returns the device's current report, with a new revision if something has changed.
     pub fn report(&mut self, world: &World) -> Report {
         let content = |lane: &Lane| {
             let pizza = world.lanes.get(&place(&self.id, *lane))?;
@@ -461,13 +460,13 @@ impl ModelDevice {
         report
     }
 
-    /// A person takes away what lies on a lane.
+    /// Forgets the pizza on a lane, after a person has removed it.
     pub fn forget(&mut self, place: &Place) {
         self.names.remove(&place.lane);
     }
 }
 
-/// The cancel of an unknown attempt is answered CANCELLED and remembered.
+/// Returns the task for an attempt that was cancelled before its start instruction arrived. It is reported as CANCELLED and never starts.
 fn cancelled(attempt: AttemptId) -> ModelTask {
     let task = Task {
         attempt,

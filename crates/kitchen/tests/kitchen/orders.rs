@@ -1,4 +1,4 @@
-//! Orders: placed, refused, cancelled in every phase, collected.
+//! Tests placing, refusing, cancelling and collecting orders.
 
 use brigade_kitchen::{Command, Directive, Event, NewOrder, OrderStatus, PizzaState, Refusal, Reply};
 
@@ -12,7 +12,7 @@ fn refused(reply: Reply) -> Refusal {
 }
 
 #[test]
-fn an_order_of_three_pizzas_with_cameras_is_made_and_packed() {
+fn order_with_inspections_is_made_and_packed() {
     let mut line = Line::new(2, 2, 2, 1);
     line.order("o1", &["seen", "seen", "strict"]);
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
@@ -23,9 +23,9 @@ fn an_order_of_three_pizzas_with_cameras_is_made_and_packed() {
 }
 
 #[test]
-fn the_same_order_twice_has_no_effect_and_the_same_answer() {
+fn repeated_order_request_returns_same_order_number() {
     let mut line = Line::new(1, 1, 1, 0);
-    let Reply::Placed { number, created: true } = line.order("o1", &["plain"]) else { panic!("accepted") };
+    let Reply::Placed { number, created: true } = line.order("o1", &["plain"]) else { panic!("not accepted") };
     assert_eq!(line.order("o1", &["plain"]), Reply::Placed { number, created: false });
     line.until("it is ready", |l| l.end_of("o1").is_some());
     assert_eq!(line.order("o1", &["plain"]), Reply::Placed { number, created: false });
@@ -35,7 +35,7 @@ fn the_same_order_twice_has_no_effect_and_the_same_answer() {
 }
 
 #[test]
-fn an_id_with_another_content_is_refused_open_or_archived() {
+fn reused_order_id_with_different_content_is_refused() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     assert!(matches!(refused(line.order("o1", &["plain", "plain"])), Refusal::IdempotencyKeyReused { .. }));
@@ -45,7 +45,7 @@ fn an_id_with_another_content_is_refused_open_or_archived() {
 }
 
 #[test]
-fn an_unknown_recipe_an_empty_order_and_too_many_pizzas_are_refused() {
+fn invalid_orders_are_refused() {
     let mut line = Line::new(1, 1, 1, 0);
     assert!(matches!(refused(line.order("o1", &["hawaii"])), Refusal::UnknownRecipe { .. }));
     assert!(matches!(refused(line.order("o1", &[])), Refusal::Invalid { .. }));
@@ -57,7 +57,7 @@ fn an_unknown_recipe_an_empty_order_and_too_many_pizzas_are_refused() {
 }
 
 #[test]
-fn a_draining_kitchen_finishes_what_it_has_and_takes_no_more() {
+fn draining_kitchen_finishes_orders_and_refuses_new_ones() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.request(Command::Drain { draining: true });
@@ -69,9 +69,9 @@ fn a_draining_kitchen_finishes_what_it_has_and_takes_no_more() {
 }
 
 #[test]
-fn a_ready_order_is_collected_once() {
+fn ready_order_is_collected_once() {
     let mut line = Line::new(1, 1, 1, 0);
-    let collect = |line: &mut Line| line.request(Command::CollectOrder { order: "o1".parse().expect("an id") });
+    let collect = |line: &mut Line| line.request(Command::CollectOrder { order: "o1".parse().expect("a valid ID") });
     assert!(matches!(refused(collect(&mut line)), Refusal::UnknownOrder { .. }));
     line.order("o1", &["plain"]);
     assert!(matches!(refused(collect(&mut line)), Refusal::NotReady { .. }));
@@ -83,7 +83,7 @@ fn a_ready_order_is_collected_once() {
     line.assert_sound();
 }
 
-/// Cancels when the pizza is in a state; everything must be thrown away and every lane free again.
+/// Cancels an order while its pizza is in this state. The pizza must be thrown away, and all lanes must then be free.
 #[track_caller]
 fn cancel_in(state: PizzaState) {
     let mut line = Line::new(1, 1, 1, 1);
@@ -107,7 +107,7 @@ fn cancel_in(state: PizzaState) {
 }
 
 #[test]
-fn a_cancelled_order_is_thrown_away_in_every_phase_and_blocks_nothing() {
+fn cancelling_order_in_any_phase_frees_all_lanes() {
     use PizzaState as S;
     for state in
         [S::Prepping, S::Prepped, S::Loading, S::Baking, S::Baked, S::Unloading, S::Unloaded, S::Finishing, S::Finished]
@@ -117,7 +117,7 @@ fn a_cancelled_order_is_thrown_away_in_every_phase_and_blocks_nothing() {
 }
 
 #[test]
-fn a_waiting_order_is_cancelled_without_a_trace_on_the_line() {
+fn order_cancelled_before_start_is_not_made() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.order("o2", &["plain"]);
@@ -128,7 +128,7 @@ fn a_waiting_order_is_cancelled_without_a_trace_on_the_line() {
 }
 
 #[test]
-fn a_packed_order_is_too_late_to_cancel() {
+fn cancelling_packed_order_is_refused() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until("it is ready", |l| l.end_of("o1").is_some());
@@ -138,17 +138,18 @@ fn a_packed_order_is_too_late_to_cancel() {
 }
 
 #[test]
-fn a_higher_priority_goes_first_and_then_the_nearest_promise() {
+fn orders_start_by_priority_and_then_by_promised_time() {
     let mut line = Line::new(1, 1, 1, 0);
     for (id, priority, promise_ms) in [("late", 0, 900_000), ("soon", 0, 100_000), ("vip", 5, 900_000)] {
-        let items = vec!["plain".parse().expect("an id")];
-        let id = id.parse().expect("an id");
+        let items = vec!["plain".parse().expect("a valid ID")];
+        let id = id.parse().expect("a valid ID");
         let new = NewOrder { id, items, priority, promise_ms: Some(promise_ms) };
         line.request(Command::PlaceOrder(new));
     }
     line.pass(200_000);
-    let ended = |id: &str| line.archived(&id.parse().expect("an id")).expect("it ended").order.ended_at;
-    // The first one was begun at once, as nothing else was there.
+    let ended =
+        |id: &str| line.archived(&id.parse().expect("a valid ID")).expect("the order is archived").order.ended_at;
+    // `late` started immediately, because there were no other orders.
     assert!(ended("late") < ended("vip") && ended("vip") < ended("soon"));
     line.assert_sound();
 }

@@ -1,10 +1,11 @@
-//! Persons: what they are asked, what their word does, and that nothing else waits for it.
+//! Tests the questions that people must answer, and the effects of the answers. Other orders never wait for an answer. The number above a
+//! test is its row in the failure catalogue (docs/develop/reliability.md).
 
 use brigade_kitchen::{Decision, OrderStatus, PizzaState as S, Question, Refusal, Reply};
 
 use crate::line::Line;
 
-/// A line whose first pizza was lost sight of between robot and oven.
+/// Returns a kitchen in which the location of a pizza is unknown: the robot and the oven were lost while the robot was loading the pizza.
 fn uncertain() -> Line {
     let mut line = Line::new(2, 2, 1, 0);
     line.order("o1", &["plain"]);
@@ -19,24 +20,24 @@ fn uncertain() -> Line {
 
 // 46
 #[test]
-fn a_pizza_that_nobody_can_place_is_asked_about_and_nothing_else_waits() {
+fn uncertain_pizza_does_not_delay_other_orders() {
     let mut line = uncertain();
     assert!(matches!(line.questions()[0].question, Question::WhereIsPizza { .. }));
     line.order("o2", &["plain"]);
     line.until("the other order is ready", |l| l.end_of("o2") == Some(OrderStatus::Ready));
-    line.until("without an answer it is remade", |l| l.end_of("o1") == Some(OrderStatus::Ready));
+    line.until("it is remade without an answer", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.assert_sound();
 }
 
 // 46
 #[test]
-fn a_persons_word_is_on_record_with_actor_and_reason() {
+fn decision_is_recorded_with_name_of_person() {
     let mut line = uncertain();
     let incident = line.questions()[0].id;
     assert!(matches!(line.decide(incident, Decision::Good), Reply::Refused(Refusal::Invalid { .. })));
     assert_eq!(line.decide(incident, Decision::PizzaGone), Reply::Done);
     let on_record =
-        line.kitchen().incidents().find(|i| i.id == incident).expect("kept").answer.clone().expect("answered");
+        line.kitchen().incidents().find(|i| i.id == incident).expect("it is kept").answer.clone().expect("answered");
     assert_eq!((on_record.decision.as_str(), on_record.actor.as_str()), ("PizzaGone", "ada"));
     let again = line.decide(incident, Decision::PizzaGone);
     assert_eq!(again, Reply::Refused(Refusal::UnknownIncident { incident }));
@@ -46,12 +47,12 @@ fn a_persons_word_is_on_record_with_actor_and_reason() {
 
 // 46
 #[test]
-fn a_pizza_that_a_person_finds_in_an_oven_that_does_not_bake_it_is_remade() {
+fn pizza_found_in_idle_oven_is_remade() {
     let mut line = uncertain();
     let incident = line.questions()[0].id;
-    let nowhere = brigade_kitchen::Place { device: "oven9".parse().expect("an id"), lane: 0 };
+    let nowhere = brigade_kitchen::Place { device: "oven9".parse().expect("a valid ID"), lane: 0 };
     assert!(matches!(line.decide(incident, Decision::OnDevice { place: nowhere }), Reply::Refused(_)));
-    let place = brigade_kitchen::Place { device: "oven1".parse().expect("an id"), lane: 0 };
+    let place = brigade_kitchen::Place { device: "oven1".parse().expect("a valid ID"), lane: 0 };
     assert_eq!(line.decide(incident, Decision::OnDevice { place }), Reply::Done);
     assert_ne!(line.state(), Some(S::Uncertain));
     line.until("it is remade", |l| l.end_of("o1") == Some(OrderStatus::Ready));
@@ -59,7 +60,7 @@ fn a_pizza_that_a_person_finds_in_an_oven_that_does_not_bake_it_is_remade() {
 }
 
 #[test]
-fn a_required_verdict_that_a_person_gives_can_be_bad() {
+fn pizza_rejected_by_person_is_remade() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["strict"]);
     line.until("a person is asked", |l| !l.questions().is_empty());

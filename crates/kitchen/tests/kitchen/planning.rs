@@ -1,4 +1,4 @@
-//! What is begun next and why: quotes, promises, overtaking, what is kept in hand for the loss of a robot.
+//! Tests the schedule and its explanations: quotes, promises, overtaking, and the capacity reserved in case a robot is lost.
 
 use brigade_kitchen::recipe::NMinusOne;
 use brigade_kitchen::{Action, Command, Gate, Kitchen, NewOrder, OrderStatus, PizzaState as S, Refusal, Reply};
@@ -6,33 +6,33 @@ use brigade_kitchen::{Action, Command, Gate, Kitchen, NewOrder, OrderStatus, Piz
 use crate::line::{Line, quick};
 
 fn ids(names: &[&str]) -> Vec<brigade_kitchen::RecipeId> {
-    names.iter().map(|n| n.parse().expect("an id")).collect()
+    names.iter().map(|n| n.parse().expect("a valid ID")).collect()
 }
 
 fn reason_of(line: &Line, device: &str) -> &'static str {
-    let why = line.kitchen().explain_device(&device.parse().expect("an id")).expect("a device of the line");
+    let why = line.kitchen().explain_device(&device.parse().expect("a valid ID")).expect("the device exists");
     why[0].reason
 }
 
 fn place(line: &mut Line, id: &str, items: &[&str], promise_ms: u64) -> Reply {
-    let id = id.parse().expect("an id");
+    let id = id.parse().expect("a valid ID");
     let new = NewOrder { id, items: ids(items), priority: 0, promise_ms: Some(promise_ms) };
     line.request(Command::PlaceOrder(new))
 }
 
-fn with_status(kitchen: &Kitchen, state: S) -> usize {
+fn count_in_state(kitchen: &Kitchen, state: S) -> usize {
     kitchen.pizzas().filter(|p| p.state == state).count()
 }
 
 #[test]
-fn an_order_is_ready_when_its_quote_said_and_the_quote_changes_nothing() {
+fn quote_predicts_time_until_order_is_ready() {
     for others in [0, 3, 12] {
         let mut line = Line::new(2, 2, 2, 0);
         for n in 0..others {
             line.order(&format!("other{n}"), &["plain"]);
         }
         let before = line.kitchen().clone();
-        let quote = line.kitchen().quote(&ids(&["plain", "plain"]), 0, None).expect("the line can cook");
+        let quote = line.kitchen().quote(&ids(&["plain", "plain"]), 0, None).expect("a quote exists");
         assert!(*line.kitchen() == before);
         assert!(quote.p50_ms <= quote.p95_ms);
         let placed_at = line.now;
@@ -40,12 +40,12 @@ fn an_order_is_ready_when_its_quote_said_and_the_quote_changes_nothing() {
         line.until("it is ready", |l| l.end_of("mine") == Some(OrderStatus::Ready));
         let took = line.now - placed_at;
         let (least, most) = (quote.p50_ms * 4 / 5, quote.p95_ms * 6 / 5 + 1_000);
-        assert!((least..=most).contains(&took), "behind {others}: {took} ms, quoted {quote:?}");
+        assert!((least..=most).contains(&took), "{others} orders ahead: took {took} ms, quoted {quote:?}");
     }
 }
 
 #[test]
-fn there_is_no_quote_without_an_oven_nor_for_what_is_not_on_the_menu() {
+fn quote_is_none_if_recipe_or_required_device_is_missing() {
     let line = Line::new(1, 1, 1, 0);
     assert_eq!(line.kitchen().quote(&ids(&["hawaii"]), 0, None), None);
     assert_eq!(Line::new(1, 0, 1, 0).kitchen().quote(&ids(&["plain"]), 0, None), None);
@@ -53,18 +53,18 @@ fn there_is_no_quote_without_an_oven_nor_for_what_is_not_on_the_menu() {
 }
 
 #[test]
-fn a_more_urgent_order_is_quoted_ahead_of_what_waits() {
+fn quoted_time_is_shorter_for_higher_priority() {
     let mut line = Line::new(1, 1, 1, 0);
     for n in 0..20 {
         line.order(&format!("o{n}"), &["plain"]);
     }
-    let quote = |priority| line.kitchen().quote(&ids(&["plain"]), priority, None).expect("the line can cook");
+    let quote = |priority| line.kitchen().quote(&ids(&["plain"]), priority, None).expect("a quote exists");
     assert!(quote(9).pizzas_ahead == 0 && quote(0).pizzas_ahead > 10);
     assert!(2 * quote(9).p50_ms < quote(0).p50_ms, "{:?} {:?}", quote(9), quote(0));
 }
 
 #[test]
-fn an_order_that_could_only_be_ready_much_too_late_is_refused_with_the_time_that_it_takes() {
+fn order_that_would_be_too_late_is_refused_with_estimate() {
     let mut line = Line::new(1, 1, 1, 0);
     line.configure(|s| s.admit_late_ms = 60_000);
     for n in 0..10 {
@@ -72,7 +72,7 @@ fn an_order_that_could_only_be_ready_much_too_late_is_refused_with_the_time_that
     }
     let Reply::Refused(Refusal::TooMuchAhead { ready_in_ms, promise_ms }) = place(&mut line, "x", &["plain"], 30_000)
     else {
-        panic!("ten pizzas of 24 s each are ahead of it");
+        panic!("not refused, although ten pizzas of 24 s each are ahead of it");
     };
     assert_eq!(promise_ms, 30_000);
     assert!((200_000..400_000).contains(&ready_in_ms), "{ready_in_ms}");
@@ -80,7 +80,7 @@ fn an_order_that_could_only_be_ready_much_too_late_is_refused_with_the_time_that
 }
 
 #[test]
-fn promises_that_were_kept_and_that_were_not_are_counted() {
+fn kept_and_broken_promises_are_counted() {
     let mut line = Line::new(1, 1, 1, 0);
     place(&mut line, "soon", &["plain"], 1);
     place(&mut line, "later", &["plain"], 600_000);
@@ -90,18 +90,18 @@ fn promises_that_were_kept_and_that_were_not_are_counted() {
 }
 
 #[test]
-fn the_items_of_an_order_that_is_begun_go_before_those_of_others() {
+fn started_order_is_completed_before_next_one() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("first", &["plain", "plain", "plain"]);
     line.order("second", &["plain"]);
     line.until("the second is ready", |l| l.end_of("second").is_some());
-    let first = line.archived(&"first".parse().expect("an id")).expect("it is ready too");
-    let second = line.archived(&"second".parse().expect("an id")).expect("it is ready");
+    let first = line.archived(&"first".parse().expect("a valid ID")).expect("it is ready too");
+    let second = line.archived(&"second".parse().expect("a valid ID")).expect("it is ready");
     assert!(first.order.ended_at < second.order.ended_at);
 }
 
 #[test]
-fn nobody_is_overtaken_by_what_is_promised_much_later() {
+fn orders_due_much_later_do_not_overtake_urgent_order() {
     let mut line = Line::new(1, 1, 1, 0);
     line.configure(|s| s.overtake_ms = 10_000);
     line.order("now", &["plain"]);
@@ -110,7 +110,7 @@ fn nobody_is_overtaken_by_what_is_promised_much_later() {
     for n in 0..5 {
         place(&mut line, &format!("late{n}"), &["plain"], 600_000);
     }
-    line.until("one of the rest is begun", |l| {
+    line.until("another order has started", |l| {
         l.kitchen().orders().any(|o| o.id.as_str() != "now" && o.status == OrderStatus::InProgress)
     });
     let begun: Vec<&str> = line
@@ -122,31 +122,31 @@ fn nobody_is_overtaken_by_what_is_promised_much_later() {
     assert_eq!(begun, ["soon"]);
 }
 
-/// A recipe that keeps its after-oven robot busy for longer than its window is long.
-fn slow_finish(line: &mut Line) {
+/// Adds a recipe whose finishing step takes longer than a baked pizza may stay in its oven.
+fn add_slow_finish_recipe(line: &mut Line) {
     let mut recipe = quick("slow", Gate::None);
     (recipe.window_ms, recipe.finish_ms, recipe.stale_ms) = (10_000, 30_000, 600_000);
     line.request(Command::PutRecipe { recipe });
 }
 
 #[test]
-fn with_strict_fewer_bake_at_once_and_nothing_burns_when_a_robot_is_lost() {
+fn no_pizzas_burn_after_robot_loss_if_n_minus_one_is_strict() {
     let mut most = Vec::new();
     for policy in [NMinusOne::Off, NMinusOne::Strict] {
         let mut line = Line::new(4, 4, 2, 0);
         line.configure(|s| s.n_minus_one = policy);
-        slow_finish(&mut line);
+        add_slow_finish_recipe(&mut line);
         line.order("o", &["slow"; 12]);
         let mut baking = 0;
         for _ in 0..150 {
             line.pass(1_000);
-            baking = baking.max(with_status(line.kitchen(), S::Baking));
+            baking = baking.max(count_in_state(line.kitchen(), S::Baking));
         }
         most.push(baking);
         if policy == NMinusOne::Strict {
             line.device("a1").power_off();
             line.pass(500_000);
-            let order = line.archived(&"o".parse().expect("an id")).expect("it ended").order;
+            let order = line.archived(&"o".parse().expect("a valid ID")).expect("the order is archived").order;
             let burnt = order.discarded.iter().filter(|d| d.reason == brigade_kitchen::Spoiled::Burnt).count();
             assert_eq!(burnt, 0, "{:?}", order.discarded);
         }
@@ -156,7 +156,7 @@ fn with_strict_fewer_bake_at_once_and_nothing_burns_when_a_robot_is_lost() {
 }
 
 #[test]
-fn who_does_nothing_says_why_and_who_works_says_at_what() {
+fn explanation_gives_reason_for_each_device() {
     let mut line = Line::new(2, 1, 1, 0);
     assert_eq!(
         [reason_of(&line, "b1"), reason_of(&line, "oven1"), reason_of(&line, "a1")],
@@ -170,8 +170,8 @@ fn who_does_nothing_says_why_and_who_works_says_at_what() {
     line.pass(1_000);
     assert_eq!(reason_of(&line, "a1"), "awaits-bake");
     assert_eq!(reason_of(&line, "oven1"), "working");
-    let waiting = line.kitchen().pizzas().find(|p| p.state == S::Queued).expect("one of four waits").id;
-    assert_eq!(line.kitchen().explain_pizza(waiting).expect("it is open").reason, "queued");
+    let waiting = line.kitchen().pizzas().find(|p| p.state == S::Queued).expect("one of the four is queued").id;
+    assert_eq!(line.kitchen().explain_pizza(waiting).expect("the pizza is open").reason, "queued");
     line.device("a1").power_off();
     line.pass(6_000);
     assert_eq!(reason_of(&line, "a1"), "unavailable");
@@ -179,21 +179,20 @@ fn who_does_nothing_says_why_and_who_works_says_at_what() {
 }
 
 #[test]
-fn a_robot_before_a_taken_oven_waits_and_says_when_it_will_begin() {
+fn explanation_predicts_when_waiting_robot_will_start() {
     let mut line = Line::new(3, 1, 1, 0);
     line.order("o", &["plain"; 5]);
     line.until_state(S::Baking);
     line.pass(500);
     let whys: Vec<_> = ["b1", "b2", "b3"]
         .iter()
-        .flat_map(|b| line.kitchen().explain_device(&b.parse().expect("an id")))
+        .flat_map(|b| line.kitchen().explain_device(&b.parse().expect("a valid ID")))
         .flatten()
         .collect();
-    let waits =
-        whys.iter().find(|w| w.reason == "just-in-time").expect("a slot falls free in 20 s, and a prep takes 4 s");
+    let waits = whys.iter().find(|w| w.reason == "just-in-time").expect("a slot is free in 20 s, and a prep takes 4 s");
     assert!(waits.changes_in_ms.is_some_and(|ms| (5_000..40_000).contains(&ms)), "{waits:?}");
-    let begun_in = waits.changes_in_ms.expect("a moment ago");
+    let begun_in = waits.changes_in_ms.expect("just checked");
     line.pass(begun_in + 200);
     let prepping = line.kitchen().attempts().filter(|a| a.id.task.job.action() == Action::Prep).count();
-    assert!(prepping > 0, "it begins when it said");
+    assert!(prepping > 0, "a robot starts at the announced time");
 }

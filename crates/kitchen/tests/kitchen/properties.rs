@@ -1,7 +1,7 @@
-//! Random operations on a whole line: whatever happens, the invariants hold after every entry, replicas agree bit for
-//! bit, nothing physical happens twice, and once all is well again every accepted order ends.
+//! Runs random steps on a simulated kitchen. After every entry, the invariants must hold and the replicas must be identical. No physical
+//! step may be done twice. Once all faults have been repaired, every accepted order must reach a final status.
 //!
-//! `PROPTEST_CASES=5000 cargo test --package brigade-kitchen --test kitchen properties` looks longer.
+//! `PROPTEST_CASES=5000 cargo test --package brigade-kitchen --test kitchen properties` runs more cases.
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestCaseError};
@@ -9,7 +9,7 @@ use proptest::test_runner::{Config, TestCaseError};
 use crate::chaos::{self, Step};
 use crate::line::Line;
 
-/// How many cases a usual run looks at.
+/// Number of cases in a normal run.
 const CASES: u32 = 120;
 
 fn config() -> Config {
@@ -17,7 +17,7 @@ fn config() -> Config {
     Config { cases, failure_persistence: None, max_shrink_iters: 2_000, ..Config::default() }
 }
 
-/// What must have come up in a run that claims to have tried everything: a word of the trace for each.
+/// Texts that must occur in the traces, one for each kind of event. If a text is missing, the random runs do not cover that event.
 const MUST_OCCUR: [&str; 21] = [
     "AttemptUnknown",
     "NEVER_NAMED",
@@ -66,22 +66,22 @@ fn random_runs_exercise_every_kind_of_fault() {
     let mut runner = proptest::test_runner::TestRunner::deterministic();
     let mut missing: Vec<&str> = MUST_OCCUR.to_vec();
     for _ in 0..300 {
-        let steps = chaos::steps().new_tree(&mut runner).expect("steps can be drawn").current();
+        let steps = chaos::steps().new_tree(&mut runner).expect("steps can be generated").current();
         let (line, verdict) = play(&steps);
-        verdict.expect("a sound run");
+        verdict.expect("the run must not violate any invariant");
         missing.retain(|word| !line.trace.iter().any(|l| l.contains(word)));
         if missing.is_empty() {
             return;
         }
     }
-    panic!("no run came to {missing:?}");
+    panic!("no run covered {missing:?}");
 }
 
 proptest! {
     #![proptest_config(config())]
 
     #[test]
-    fn whatever_happens_every_order_ends_and_nothing_is_done_twice(steps in chaos::steps()) {
+    fn every_order_ends_after_random_faults_are_repaired(steps in chaos::steps()) {
         run(&steps).map_err(TestCaseError::fail)?;
     }
 }

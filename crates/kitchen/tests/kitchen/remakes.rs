@@ -1,4 +1,5 @@
-//! A person says that a pizza is bad: in every phase it is made again, once, and nothing that is in doubt is touched.
+//! Tests remakes requested by a person. A remake is possible in every phase, and produces exactly one new pizza. Attempts at the old pizza
+//! whose outcome is unknown stay open.
 
 use brigade_kitchen::{
     Command, Directive, Event, OrderStatus, PizzaId, PizzaState as S, Question, Refusal, Reply, Spoiled,
@@ -11,10 +12,10 @@ fn remake(line: &mut Line, pizza: PizzaId) -> Reply {
 }
 
 fn id(text: &str) -> PizzaId {
-    text.parse().expect("an id")
+    text.parse().expect("a valid ID")
 }
 
-/// Has a pizza made again when it is in a state; what was bad must be thrown away, and every lane free again.
+/// Requests a remake while the pizza is in this state. The bad pizza must be thrown away, and all lanes must then be free.
 #[track_caller]
 fn remake_in(state: S) {
     let mut line = Line::new(1, 1, 1, 1);
@@ -31,7 +32,7 @@ fn remake_in(state: S) {
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.answer_all();
     line.pass(60_000);
-    let ended = line.archived(&line.orders[0]).expect("it ended").order;
+    let ended = line.archived(&line.orders[0]).expect("the order is archived").order;
     assert_eq!(ended.pizzas, [bad.remade()], "{state:?}");
     assert!(line.world.packed.contains(&bad.remade()), "{state:?}");
     assert!(!line.world.counter.contains(&bad), "{state:?}: a bad pizza is on the counter");
@@ -41,7 +42,7 @@ fn remake_in(state: S) {
 }
 
 #[test]
-fn a_pizza_that_a_person_calls_bad_is_made_again_in_every_phase() {
+fn remake_is_possible_in_every_phase() {
     for state in
         [S::Prepping, S::Prepped, S::Loading, S::Baking, S::Baked, S::Unloading, S::Unloaded, S::Finishing, S::Finished]
     {
@@ -50,7 +51,7 @@ fn a_pizza_that_a_person_calls_bad_is_made_again_in_every_phase() {
 }
 
 #[test]
-fn the_persons_word_stays_with_the_pizza_and_nobody_is_blamed() {
+fn requested_remake_is_recorded_but_not_counted_as_device_failure() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
@@ -59,16 +60,16 @@ fn the_persons_word_stays_with_the_pizza_and_nobody_is_blamed() {
     assert!(line.pizza().failed_on.is_empty());
     assert!(!line.events.iter().any(|e| matches!(e, Event::DeviceFailed { .. })));
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
-    let ended = line.archived(&line.orders[0]).expect("it ended").order;
+    let ended = line.archived(&line.orders[0]).expect("the order is archived").order;
     let record = &ended.discarded[0];
-    let word = record.word.as_ref().expect("it is on record");
+    let word = record.word.as_ref().expect("the request is recorded");
     assert_eq!((word.actor.as_str(), word.reason.as_str()), ("ada", "wrong topping"));
     assert_eq!((record.pizza, record.reason, record.state), (bad, Spoiled::JudgedBad, S::Baking));
     line.assert_sound();
 }
 
 #[test]
-fn the_same_word_twice_makes_one_pizza_more_also_after_the_order_ended() {
+fn repeated_remake_request_produces_one_pizza() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
@@ -82,7 +83,7 @@ fn the_same_word_twice_makes_one_pizza_more_also_after_the_order_ended() {
 }
 
 #[test]
-fn what_is_not_begun_given_away_cancelled_or_unknown_is_not_remade() {
+fn remake_is_refused_if_pizza_is_not_in_progress() {
     let refusal = |line: &mut Line, pizza: &str| match remake(line, id(pizza)) {
         Reply::Refused(refusal) => refusal,
         other => panic!("not refused: {other:?}"),
@@ -115,7 +116,7 @@ fn what_is_not_begun_given_away_cancelled_or_unknown_is_not_remade() {
 }
 
 #[test]
-fn a_packed_pizza_whose_order_is_open_is_remade_and_taken_from_the_counter() {
+fn person_is_asked_to_remove_packed_pizza_if_it_is_remade() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain", "plain"]);
     line.until("one of the two is packed", |l| l.kitchen().pizzas().any(|p| p.state == S::Packed));
@@ -131,25 +132,25 @@ fn a_packed_pizza_whose_order_is_open_is_remade_and_taken_from_the_counter() {
 }
 
 #[test]
-fn a_lane_in_doubt_stays_blocked_while_the_remake_goes_on_elsewhere() {
+fn lane_stays_blocked_during_remake_until_attempt_has_provably_ended() {
     let mut line = Line::new(2, 1, 1, 0);
     line.order("o1", &["plain"]);
-    line.until("the robot works", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
+    line.until("the robot is working", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
     let (bad, robot) = (line.pizza().id, line.kitchen().attempts().next().expect("just seen").device.clone());
     line.device(robot.as_str()).power_off();
     assert_eq!(remake(&mut line, bad), Reply::Done);
     let in_doubt = |l: &Line| l.kitchen().attempts().any(|a| a.id.task.pizza == bad && a.device == robot);
-    assert!(in_doubt(&line), "there is no proof that it is over");
-    line.until("the other robot makes it", |l| {
+    assert!(in_doubt(&line), "there is no proof that the attempt is over");
+    line.until("the other robot is remaking it", |l| {
         l.kitchen().attempts().any(|a| a.id.task.pizza == bad.remade() && a.device != robot)
     });
-    assert!(in_doubt(&line), "there is no proof that it is over");
+    assert!(in_doubt(&line), "there is no proof that the attempt is over");
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.assert_sound();
 }
 
 #[test]
-fn after_so_many_remakes_a_person_decides_first() {
+fn remake_beyond_limit_waits_for_person() {
     let mut line = Line::new(1, 1, 1, 0);
     line.configure(|s| s.remakes_max = 2);
     line.order("o1", &["plain"]);
@@ -172,7 +173,7 @@ fn after_so_many_remakes_a_person_decides_first() {
 }
 
 #[test]
-fn a_lost_pizza_that_a_person_calls_bad_is_asked_about_no_longer() {
+fn question_about_location_is_closed_if_lost_pizza_is_remade() {
     let mut line = Line::new(2, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until("the load is under way", |l| {

@@ -1,21 +1,21 @@
-//! A kitchen that another incarnation goes on with: what is open begins anew under new names, and the invariants hold.
+//! Tests restoring a kitchen with a new incarnation. The open orders must restart with new numbers, and the invariants must hold.
 
 use brigade_kitchen::{Kitchen, OrderStatus, PizzaState, invariants};
 
 use crate::line::Line;
 
-/// Far behind every index of a test.
+/// A log index that is far higher than any index in the tests.
 const INDEX: u64 = 5_000_000;
 
 #[test]
-fn whatever_a_kitchen_was_doing_it_begins_anew_under_new_names() {
+fn restored_kitchen_restarts_open_orders_with_new_numbers() {
     let mut line = Line::new(2, 3, 2, 2);
     for n in 0..6 {
         line.order(&format!("o{n}"), &["plain", "seen", "plain"]);
     }
-    line.until("one is ready, and others are not", |l| l.end_of("o0") == Some(OrderStatus::Ready));
+    line.until("one order is ready and others are not", |l| l.end_of("o0") == Some(OrderStatus::Ready));
     let old = line.kitchen().clone();
-    assert!(old.attempts().next().is_some() && old.orders().count() > 2, "a kitchen at work");
+    assert!(old.attempts().next().is_some() && old.orders().count() > 2, "the kitchen must be busy");
     let new = old.clone().restored(7, INDEX).expect("its rows can be read");
     assert_eq!(invariants::check(&new), Ok(()));
     assert_eq!((new.epoch().incarnation(), new.meta().index), (7, INDEX));
@@ -28,5 +28,5 @@ fn whatever_a_kitchen_was_doing_it_begins_anew_under_new_names() {
     assert_eq!(packed(&new), packed(&old));
     let begun = old.pizzas().filter(|p| !kept.contains(&p.state)).count();
     let given_up = |k: &Kitchen| k.orders().map(|o| o.discarded.len()).sum::<usize>();
-    assert_eq!(given_up(&new) - given_up(&old), begun, "food that was begun stays on record");
+    assert_eq!(given_up(&new) - given_up(&old), begun, "pizzas in progress are recorded as discarded");
 }

@@ -1,4 +1,5 @@
-//! What the archive lets go, and that it does so on all replicas alike, in small steps, and under the rules that have it.
+//! Tests the deletion of old archive rows. All replicas delete the same rows, a few at a time, and only under a rules version that supports
+//! this.
 
 use brigade_kitchen::food_safety::{FORMAT, KeptRecord, archive_key as record_key, number_of};
 use brigade_kitchen::recipe::KEPT_MIN;
@@ -13,7 +14,7 @@ fn line_that_keeps(orders: u32, records: u32) -> Line {
     line
 }
 
-/// Orders that end at once.
+/// Places orders and cancels them, so that they are archived immediately.
 fn order_and_cancel(line: &mut Line, numbers: std::ops::RangeInclusive<u32>) {
     for n in numbers {
         line.order(&format!("o{n}"), &["plain"]);
@@ -26,10 +27,10 @@ fn is_kept(line: &Line, n: u32) -> bool {
 }
 
 #[test]
-fn the_oldest_orders_go_when_there_are_more_than_the_site_keeps() {
+fn oldest_orders_are_deleted_if_archive_exceeds_limit() {
     let mut line = line_that_keeps(KEPT_MIN, 0);
     order_and_cancel(&mut line, 1..=KEPT_MIN);
-    assert!(is_kept(&line, 1), "so many are kept");
+    assert!(is_kept(&line, 1), "orders up to the limit are kept");
     order_and_cancel(&mut line, KEPT_MIN + 1..=KEPT_MIN + 3);
     assert_eq!([1, 2, 3, 4].map(|n| is_kept(&line, n)), [false, false, false, true]);
     assert_eq!(line.kitchen().meta().orders_let_go, 3);
@@ -37,13 +38,13 @@ fn the_oldest_orders_go_when_there_are_more_than_the_site_keeps() {
 }
 
 #[test]
-fn a_site_that_keeps_less_from_now_on_lets_a_few_go_with_each_entry() {
+fn orders_are_deleted_gradually_after_limit_is_lowered() {
     let mut line = line_that_keeps(0, 0);
     order_and_cancel(&mut line, 1..=KEPT_MIN + 50);
-    assert!(is_kept(&line, 1), "0 keeps all");
+    assert!(is_kept(&line, 1), "0 means no limit");
     line.configure(|s| s.archive_orders_max = KEPT_MIN);
-    let at_once = line.kitchen().meta().orders_let_go;
-    assert!((1..10).contains(&at_once), "{at_once} with one entry");
+    let deleted = line.kitchen().meta().orders_let_go;
+    assert!((1..10).contains(&deleted), "one entry deleted {deleted} orders");
     for _ in 0..50 {
         line.request(Command::Drain { draining: false });
     }
@@ -52,15 +53,15 @@ fn a_site_that_keeps_less_from_now_on_lets_a_few_go_with_each_entry() {
 }
 
 #[test]
-fn an_order_that_was_let_go_can_be_placed_again() {
+fn deleted_order_can_be_placed_again() {
     let mut line = line_that_keeps(KEPT_MIN, 0);
     order_and_cancel(&mut line, 1..=KEPT_MIN + 1);
-    assert!(matches!(line.order("o2", &["plain"]), Reply::Placed { created: false, .. }), "it is remembered");
+    assert!(matches!(line.order("o2", &["plain"]), Reply::Placed { created: false, .. }), "it is still archived");
     assert!(matches!(line.order("o1", &["plain"]), Reply::Placed { created: true, .. }));
 }
 
 #[test]
-fn food_safety_records_go_in_the_order_of_the_chain_which_goes_on() {
+fn oldest_food_safety_records_are_deleted_first() {
     let mut line = line_that_keeps(0, KEPT_MIN);
     for n in 0..13 {
         let order = format!("o{n}");
@@ -78,7 +79,7 @@ fn food_safety_records_go_in_the_order_of_the_chain_which_goes_on() {
 }
 
 #[test]
-fn under_older_rules_the_setting_is_not_proposed_and_nothing_goes() {
+fn archive_limit_is_ignored_under_older_rules_version() {
     let mut line = Line::under(Rules::FIRST);
     let mut settings = line.kitchen().settings().clone();
     settings.archive_orders_max = KEPT_MIN;
@@ -86,11 +87,11 @@ fn under_older_rules_the_setting_is_not_proposed_and_nothing_goes() {
     assert_eq!(settings.under(Rules::FIRST).archive_orders_max, 0);
     line.configure(|s| s.archive_orders_max = KEPT_MIN);
     order_and_cancel(&mut line, 1..=KEPT_MIN + 1);
-    assert!(is_kept(&line, 1), "an entry that should not be there does nothing");
+    assert!(is_kept(&line, 1), "this rules version ignores the limit");
 }
 
 #[test]
-fn too_few_to_find_ones_order_again_are_refused() {
+fn archive_limit_below_minimum_is_refused() {
     let mut line = line_that_keeps(0, 0);
     let mut settings = line.kitchen().settings().clone();
     settings.archive_orders_max = KEPT_MIN - 1;
@@ -98,7 +99,7 @@ fn too_few_to_find_ones_order_again_are_refused() {
 }
 
 #[test]
-fn an_archive_in_memory_finds_the_next_row() {
+fn in_memory_archive_finds_next_row() {
     let archive = InMemory::from([(vec![1], vec![7]), (vec![3], vec![8])]);
     assert_eq!(archive.next(&[1]), Some((vec![3], vec![8])));
     assert_eq!(archive.next(&[3]), None);

@@ -1,5 +1,5 @@
-//! Doubt counts against the food: late reports, ovens that are not believed, slots that nobody sees into, bakes without an end. Each of these
-//! failed under the rules before `Rules::SAFE_FOOD`.
+//! Tests that food is discarded if its safety is in doubt: after late reports, reports of overdue pizzas, and disputes about a slot. Also
+//! tests the limit on baking times. Under rules versions before `Rules::SAFE_FOOD`, each of these tests fails.
 
 use brigade_kitchen::disputes::Claim;
 use brigade_kitchen::food_safety::text::fields;
@@ -12,7 +12,7 @@ use brigade_kitchen::{
 
 use crate::line::{Line, quick};
 
-/// One pizza in its oven.
+/// Returns a kitchen with one pizza, which is in an oven.
 fn baking(before: u8, ovens: u8, after: u8) -> Line {
     let mut line = Line::new(before, ovens, after, 0);
     line.order("o1", &["plain"]);
@@ -21,7 +21,7 @@ fn baking(before: u8, ovens: u8, after: u8) -> Line {
 }
 
 fn discards(line: &Line) -> Vec<Spoiled> {
-    let id = "o1".parse().expect("an id");
+    let id = "o1".parse().expect("a valid ID");
     let ended = line.archived(&id).map(|archived| archived.order.discarded);
     let open = || line.kitchen().order(&id).map(|order| order.discarded.clone());
     ended.or_else(open).unwrap_or_default().iter().map(|d| d.reason).collect()
@@ -33,8 +33,8 @@ fn ends_ready(line: &mut Line) {
 }
 
 #[test]
-fn pizza_whose_window_ended_during_an_outage_is_discarded_as_burnt() {
-    // 20 s in the oven and a window of 40 s: nothing is recorded for 70 s.
+fn pizza_burnt_during_outage_is_discarded() {
+    // The pizza bakes for 20 s, and may then stay in the oven for 40 s. It burns during the outage, which lasts 70 s.
     let mut line = baking(1, 1, 1);
     line.outage(70_000);
     ends_ready(&mut line);
@@ -42,7 +42,7 @@ fn pizza_whose_window_ended_during_an_outage_is_discarded_as_burnt() {
 }
 
 #[test]
-fn pizza_whose_window_outlasts_the_outage_is_served() {
+fn pizza_still_good_after_outage_is_served() {
     let mut line = baking(1, 1, 1);
     line.outage(45_000);
     ends_ready(&mut line);
@@ -50,13 +50,13 @@ fn pizza_whose_window_outlasts_the_outage_is_served() {
 }
 
 #[test]
-fn pizza_that_began_and_ended_its_bake_unheard_is_judged_by_the_oven_s_own_times() {
+fn bake_during_outage_is_assessed_by_times_that_oven_reports() {
     for (ended_ms, expected) in [(30_000, vec![]), (50_000, vec![Spoiled::Burnt])] {
         let mut line = Line::new(1, 1, 1, 0);
         line.order("o1", &["plain"]);
         line.until_state(S::Loading);
-        line.until("the robot loads", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
-        // The oven alone can tell when its bake began and ended.
+        line.until("the robot is loading", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
+        // Only the oven knows when the bake started and ended.
         line.device("oven1").ages =
             Some(Ages { began_ms: Some(ended_ms + 20_000), ended_ms: Some(ended_ms), is_measured: true });
         line.outage(ended_ms + 22_000);
@@ -66,26 +66,26 @@ fn pizza_that_began_and_ended_its_bake_unheard_is_judged_by_the_oven_s_own_times
 }
 
 #[test]
-fn oven_that_reports_overdue_is_believed() {
+fn pizza_that_oven_reports_as_overdue_is_discarded() {
     let mut line = baking(1, 1, 1);
     line.device("a1").faults.cut = true;
     line.until_state(S::Baked);
     let pizza = line.pizza().id;
     let report = line.device("oven1").last.clone().expect("it has reported");
     let report = Report { rev: report.rev + 1, errors: vec!["OVERDUE".to_owned()], overdue: vec![pizza], ..report };
-    line.tenure(Command::RecordReport { device: "oven1".parse().expect("an id"), report });
+    line.tenure(Command::RecordReport { device: "oven1".parse().expect("a valid ID"), report });
     assert_eq!(discards(&line), [Spoiled::Burnt]);
 }
 
 #[test]
-fn food_safety_record_after_a_late_report_says_unknown_and_never_a_guess() {
+fn bake_times_are_unknown_in_food_safety_record_after_late_report() {
     let mut line = baking(1, 1, 1);
     line.device("oven1").ages = Some(Ages { began_ms: Some(40_000), ended_ms: Some(40_000), is_measured: false });
     line.outage(30_000);
     ends_ready(&mut line);
     let row = line.main.archive.get(&archive_key(1)).expect("a record");
-    let record = fields(&KeptRecord::read(row).expect("it can be read").line).expect("it is CSV");
-    let of = |column: &str| record[COLUMNS.iter().position(|c| *c == column).expect("a column")].clone();
+    let record = fields(&KeptRecord::read(row).expect("it can be read").line).expect("a valid CSV line");
+    let of = |column: &str| record[COLUMNS.iter().position(|c| *c == column).expect("a known column")].clone();
     assert_eq!(
         (of("bake_s"), of("out_of_oven_s"), of("bake_end")),
         ("unknown".into(), "unknown".into(), "unknown".into())
@@ -93,73 +93,75 @@ fn food_safety_record_after_a_late_report_says_unknown_and_never_a_guess() {
 }
 
 #[test]
-fn after_an_outage_the_pizza_that_burns_first_and_can_be_saved_is_fetched_first() {
+fn only_burnt_pizza_is_discarded_after_outage() {
     let mut line = Line::new(2, 2, 1, 0);
     let mut long = quick("long", Gate::None);
     long.bake_ms = 35_000;
     line.request(Command::PutRecipe { recipe: long });
     line.configure(|s| s.n_minus_one = brigade_kitchen::recipe::NMinusOne::Off);
     line.order("o1", &["plain", "long"]);
-    line.until("both bake", |l| l.kitchen().pizzas().all(|p| p.state == S::Baking));
-    // The first one burns while nothing is recorded, the second one has some seconds left.
+    line.until("both are baking", |l| l.kitchen().pizzas().all(|p| p.state == S::Baking));
+    // The first pizza burns during the outage. The second one has a few seconds left.
     line.outage(65_000);
     ends_ready(&mut line);
-    assert_eq!(discards(&line), [Spoiled::Burnt], "one of two");
+    assert_eq!(discards(&line), [Spoiled::Burnt], "only one of the two is burnt");
 }
 
 #[test]
-fn camera_whose_verdict_comes_late_still_keeps_a_bad_pizza_from_the_guest() {
+fn pizza_is_discarded_even_if_camera_rejects_it_late() {
     let mut line = Line::new(1, 1, 1, 1);
     line.configure(|s| s.verdict_wait_ms = 1_000);
     line.order("o1", &["seen"]);
-    line.until("it is packed and looked at", |l| {
+    line.until("the finished pizza is being inspected", |l| {
         l.state() == Some(S::Finished) && l.kitchen().attempts().any(|a| a.started_at.is_some())
     });
     line.device("cam1").faults.verdicts = (1, "FAIL");
-    // Silent for longer than a verdict is waited for, but alive.
+    // The camera sends heartbeats but no reports, and the kitchen stops waiting for a verdict.
     line.device("cam1").faults.mute = 60;
     ends_ready(&mut line);
     assert_eq!(discards(&line), [Spoiled::JudgedBad]);
 }
 
-/// A second camera with the same id was plugged in, so the kitchen took the first one for rebooted.
+/// A second camera with the same ID was plugged in, so the kitchen assumed that the first one had rebooted.
 #[test]
-fn rejection_by_a_former_boot_keeps_a_bad_pizza_from_the_guest() {
+fn pizza_is_discarded_if_report_from_earlier_boot_rejects_it() {
     let mut line = Line::new(1, 2, 1, 1);
     line.order("o1", &["seen"]);
-    line.until("the camera looks at it", |l| l.known("cam1").boot.is_some() && l.kitchen().attempts().any(is_look));
-    let camera = "cam1".parse().expect("an id");
-    let mut report = line.devices.get_mut(&camera).expect("a device of this line").report(&line.world);
+    line.until("it is being inspected", |l| {
+        l.known("cam1").boot.is_some() && l.kitchen().attempts().any(is_running_inspection)
+    });
+    let camera = "cam1".parse().expect("a valid ID");
+    let mut report = line.devices.get_mut(&camera).expect("the device exists").report(&line.world);
     assert_eq!(report.tasks.len(), 1, "{report:?}");
     (report.tasks[0].state, report.tasks[0].code, report.rev) = (TaskState::Finished, "FAIL".to_owned(), 99);
     line.reboot("cam1", 100);
-    line.until("it goes on without a verdict", |l| l.kitchen().attempts().all(|a| !is_look(a)));
+    line.until("the pizza continues without a verdict", |l| l.kitchen().attempts().all(|a| !is_running_inspection(a)));
     line.tenure(Command::RecordReport { device: camera, report });
     assert_eq!(discards(&line), [Spoiled::JudgedBad]);
     ends_ready(&mut line);
 }
 
-fn is_look(attempt: &Attempt) -> bool {
+fn is_running_inspection(attempt: &Attempt) -> bool {
     attempt.id.task.job.action() == Action::Inspect && attempt.started_at.is_some()
 }
 
-/// The oven was slow: its report of the end is no proof that the pizza is good.
+/// The oven took too long, so the time at which the bake ended does not prove that the pizza is good.
 #[test]
-fn slow_bake_over_an_unmeasured_gap_is_judged_by_its_start() {
+fn slow_bake_is_assessed_by_its_start_time() {
     let mut line = Line::new(1, 1, 1, 0);
     line.pass(100_000);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
     line.device("oven1").ages = Some(Ages { began_ms: Some(65_000), ended_ms: Some(10_000), is_measured: true });
     line.outage(22_000);
-    // The clocks of all replicas stood still: by theirs the bake has just begun.
+    // The clocks of all replicas had stopped. According to these clocks, the bake has just begun.
     line.take_charge(false);
     ends_ready(&mut line);
     assert_eq!(discards(&line), [Spoiled::Burnt]);
 }
 
 #[test]
-fn recipe_beyond_the_ceiling_or_beyond_every_oven_is_refused() {
+fn recipe_exceeding_limit_for_baking_time_is_refused() {
     let mut line = Line::new(1, 1, 1, 0);
     let of = |bake_ms| Command::PutRecipe { recipe: Recipe { bake_ms, ..quick("hot", Gate::None) } };
     assert!(
@@ -168,16 +170,16 @@ fn recipe_beyond_the_ceiling_or_beyond_every_oven_is_refused() {
     assert_eq!(line.request(of(600_000)), Reply::Done);
     line.tenure(Command::LimitBakes { bake_ms_max: 300_000 });
     assert!(matches!(line.request(of(300_001)), Reply::Refused(Refusal::Invalid { what }) if what.contains("ceiling")));
-    // A recipe from before is on the menu, and nobody can order it.
+    // The existing recipe stays on the menu, but can't be ordered.
     assert!(matches!(line.order("o1", &["hot"]), Reply::Refused(Refusal::Invalid { .. })));
 }
 
 #[test]
-fn cancelled_pizza_in_an_oven_has_its_heat_cut_and_is_taken_out() {
+fn heat_is_switched_off_and_slot_is_emptied_after_cancelled_bake() {
     let mut line = baking(1, 1, 1);
     let pizza = line.pizza().id;
     line.cancel("o1");
-    assert!(line.kitchen().outbox().any(|i| i.op == Op::HeatOff(0)), "the oven is told");
+    assert!(line.kitchen().outbox().any(|i| i.op == Op::HeatOff(0)), "the oven is told to switch off the heat");
     assert!(
         line.questions()
             .iter()
@@ -190,7 +192,7 @@ fn cancelled_pizza_in_an_oven_has_its_heat_cut_and_is_taken_out() {
 }
 
 #[test]
-fn oven_is_switched_off_by_an_operator() {
+fn operator_can_switch_off_oven() {
     let mut line = baking(1, 2, 1);
     assert!(matches!(line.direct("b1", Directive::HeatOff), Reply::Refused(Refusal::DeviceState { .. })));
     assert_eq!(line.direct("oven1", Directive::HeatOff), Reply::Done);
@@ -200,7 +202,7 @@ fn oven_is_switched_off_by_an_operator() {
 }
 
 #[test]
-fn slot_about_which_robot_and_oven_disagree_takes_nothing_until_a_person_has_looked() {
+fn disputed_slot_is_not_used_until_person_has_checked_it() {
     let mut line = Line::new(1, 2, 1, 0);
     line.device("oven1").faults.blind = true;
     line.order("o1", &["plain"]);
@@ -212,26 +214,26 @@ fn slot_about_which_robot_and_oven_disagree_takes_nothing_until_a_person_has_loo
     );
     assert!(question.question.text().starts_with("b1 put pizza"), "{}", question.question.text());
     line.order("o2", &["plain"; 3]);
-    line.until("the rest is made in the other oven", |l| l.end_of("o2") == Some(OrderStatus::Ready));
-    assert_eq!(line.known("b1").failures_total, 0, "no robot is blamed");
+    line.until("the next order is baked in the other oven", |l| l.end_of("o2") == Some(OrderStatus::Ready));
+    assert_eq!(line.known("b1").failures_total, 0, "the robot is not blamed");
     line.device("oven1").faults.blind = false;
-    line.world.take(&crate::world::place(&"oven1".parse().expect("an id"), 0));
+    line.world.take(&crate::world::place(&"oven1".parse().expect("a valid ID"), 0));
     line.decide(question.id, Decision::LaneClear);
     line.pass(1_000);
     assert!(line.questions().is_empty() && line.known("oven1").free_lane().is_some());
     line.assert_sound();
 }
 
-/// The oven's broker stopped together with the former controller: its report of the bake comes seconds later.
+/// The oven's broker stopped together with the former leader, so the oven's report about the bake arrives several seconds late.
 #[test]
-fn oven_that_has_not_reported_to_a_new_controller_contradicts_no_robot() {
+fn late_oven_report_after_failover_does_not_cause_dispute() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Loading);
-    line.until("the robot loads", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
+    line.until("the robot is loading", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
     line.device("oven1").faults.mute = u32::MAX;
     line.pass(2_500);
-    assert_eq!(line.state(), Some(S::Loading), "the robot is done, and the oven was not heard");
+    assert_eq!(line.state(), Some(S::Loading), "the robot is done, but the oven has not reported");
     line.take_charge(true);
     line.pass(10_000);
     line.device("oven1").faults.mute = 0;
@@ -240,14 +242,14 @@ fn oven_that_has_not_reported_to_a_new_controller_contradicts_no_robot() {
 }
 
 #[test]
-fn slow_robot_works_within_the_limits_that_it_declares() {
+fn order_is_completed_by_slow_robot_within_its_declared_limits() {
     let mut line = Line::new(0, 1, 1, 0);
     line.install_with("b1", brigade_kitchen::DeviceKind::BeforeOven, |facts| {
         for action in facts.actions.iter_mut().filter(|a| a.action == Action::Load) {
             (action.typ_ms, action.max_ms) = (18_000, 30_000);
         }
     });
-    // A load of 2 s by the recipe takes this robot 18 s.
+    // This robot needs 18 s for a load that should take 2 s according to the recipe.
     line.device("b1").faults.slow_percent = 900;
     line.configure(|s| s.failures_max = 1);
     line.pass(1_000);
@@ -260,17 +262,17 @@ fn slow_robot_works_within_the_limits_that_it_declares() {
 }
 
 #[test]
-fn reboot_in_mode_startup_proves_nothing_about_the_machine() {
+fn reboot_into_startup_mode_does_not_end_attempt() {
     let mut line = Line::new(2, 1, 1, 0);
     line.order("o1", &["plain"]);
-    line.until("b1 is at work", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
-    let attempt = line.kitchen().attempts().next().expect("it was there a line ago").id;
+    line.until("b1 is working", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
+    let attempt = line.kitchen().attempts().next().expect("just seen").id;
     line.device("b1").mode = Mode::Startup;
     line.reboot("b1", 100);
     line.pass(1_000);
-    assert!(line.kitchen().attempt(attempt).is_some(), "its machine may still move");
+    assert!(line.kitchen().attempt(attempt).is_some(), "the robot may still be moving");
     line.device("b1").mode = Mode::Automatic;
     line.pass(1_000);
-    assert!(line.kitchen().attempt(attempt).is_none(), "now it vouches for its machine");
+    assert!(line.kitchen().attempt(attempt).is_none(), "a robot that has left STARTUP has stopped moving");
     ends_ready(&mut line);
 }

@@ -1,10 +1,11 @@
-//! The failure catalogue, row by row, as far as the core decides it. The number of the row stands before each test.
+//! Tests the events in the failure catalogue (docs/develop/reliability.md) that the state machine handles. The number above each test is
+//! its row in the catalogue.
 
 use brigade_kitchen::{CommandResult, Directive, Event, Life, OrderStatus, PizzaState as S, Question, Spoiled};
 
 use crate::line::Line;
 
-/// Why pizzas were thrown away, so far.
+/// Returns the reasons why pizzas have been discarded, in order.
 fn discards(line: &Line) -> Vec<Spoiled> {
     let reason = |e: &Event| match e {
         Event::PizzaDiscarded { reason, .. } => Some(*reason),
@@ -13,7 +14,7 @@ fn discards(line: &Line) -> Vec<Spoiled> {
     line.events.iter().filter_map(reason).collect()
 }
 
-/// One order on a line, at the moment when its pizza is in a state.
+/// Returns a kitchen with one order, whose only pizza is in this state.
 fn at(state: S, before: u8, ovens: u8, after: u8) -> Line {
     let mut line = Line::new(before, ovens, after, 0);
     line.order("o1", &["plain"]);
@@ -31,7 +32,7 @@ fn ends_ready(mut line: Line) -> Line {
 
 // 1
 #[test]
-fn an_idle_before_robot_that_falls_silent_is_lost_and_never_chosen() {
+fn silent_idle_robot_receives_no_work() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("b1").faults.cut = true;
     line.pass(5_000);
@@ -45,7 +46,7 @@ fn an_idle_before_robot_that_falls_silent_is_lost_and_never_chosen() {
 
 // 2
 #[test]
-fn a_before_robot_lost_while_preparing_has_its_pizza_remade_and_can_never_load_the_old_one() {
+fn pizza_is_remade_if_robot_is_lost_during_prep() {
     let mut line = at(S::Prepping, 2, 2, 1);
     line.device("b1").faults.cut = true;
     line.pass(30_000);
@@ -57,7 +58,7 @@ fn a_before_robot_lost_while_preparing_has_its_pizza_remade_and_can_never_load_t
 
 // 3
 #[test]
-fn a_before_robot_lost_with_a_prepared_pizza_releases_its_slot_at_once() {
+fn slot_is_released_if_robot_with_prepared_pizza_is_lost() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("oven1").faults.mute = 100_000;
     line.order("o1", &["plain"]);
@@ -71,11 +72,11 @@ fn a_before_robot_lost_with_a_prepared_pizza_releases_its_slot_at_once() {
 
 // 5
 #[test]
-fn an_oven_lost_before_the_load_does_not_keep_the_pizza_waiting() {
+fn other_oven_bakes_pizza_if_oven_is_lost_before_load() {
     let mut line = Line::new(1, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Loading);
-    // The oven promises to bake, and the robot may not load yet.
+    // The oven has accepted the bake, but the robot must not load yet.
     line.direct("b1", Directive::Hold);
     line.pass(500);
     let oven = line.pizza().oven.clone().expect("a slot").device.to_string();
@@ -83,22 +84,22 @@ fn an_oven_lost_before_the_load_does_not_keep_the_pizza_waiting() {
     line.until("it is lost", |l| l.known(&oven).life == Life::Lost);
     line.direct("b1", Directive::Resume);
     let line = ends_ready(line);
-    assert_eq!(line.known(&oven).life, Life::Lost, "the other oven baked it");
+    assert_eq!(line.known(&oven).life, Life::Lost, "the other oven must have baked the pizza");
 }
 
 // 5
 #[test]
-fn a_pizza_that_turns_up_again_is_not_promised_to_a_second_oven_beside_the_lost_one() {
+fn order_is_completed_if_uncertain_pizza_is_found_on_robot() {
     let mut line = Line::new(1, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Loading);
     line.device("b1").faults.fail = 1;
     line.pass(500);
-    // Its load fails where nobody hears it, and only the robot comes back, with the pizza in its gripper.
+    // The load fails while robot and oven are disconnected. Only the robot reconnects, with the pizza in its gripper.
     let oven = line.pizza().oven.clone().expect("a slot").device.to_string();
     line.device("b1").faults.cut = true;
     line.device(&oven).faults.cut = true;
-    line.until("nobody knows where it is", |l| l.state() == Some(S::Uncertain));
+    line.until("the pizza is uncertain", |l| l.state() == Some(S::Uncertain));
     line.device("b1").faults.cut = false;
     let line = ends_ready(line);
     assert_eq!(line.known(&oven).life, Life::Lost);
@@ -106,24 +107,24 @@ fn a_pizza_that_turns_up_again_is_not_promised_to_a_second_oven_beside_the_lost_
 
 // 2
 #[test]
-fn a_start_that_a_lease_may_have_named_is_not_given_to_another_robot() {
+fn task_that_lease_may_have_listed_is_not_reassigned() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("b1").faults.mute = 100_000;
     line.order("o1", &["plain"]);
     line.pass(500);
     line.device("b1").faults.cut = true;
     let mut line = ends_ready(line);
-    assert_eq!(line.world.packed[0].generation, 1, "its remake is another pizza");
+    assert_eq!(line.world.packed[0].generation, 1, "the order receives a remake");
     line.device("b1").faults.cut = false;
     line.device("b1").faults.mute = 0;
     line.pass(30_000);
-    assert!(line.world.lanes.is_empty(), "what it made is thrown away");
+    assert!(line.world.lanes.is_empty(), "the first robot's pizza is thrown away");
     line.assert_sound();
 }
 
 // 7
 #[test]
-fn a_slow_robot_that_is_cut_off_is_alone_at_its_slot_until_its_time_is_proven_over() {
+fn disconnected_robot_blocks_slot_until_its_task_has_provably_ended() {
     let mut line = Line::new(1, 1, 2, 0);
     for robot in ["a1", "a2"] {
         line.device(robot).faults.slow_percent = 250;
@@ -141,7 +142,7 @@ fn a_slow_robot_that_is_cut_off_is_alone_at_its_slot_until_its_time_is_proven_ov
 
 // 4
 #[test]
-fn a_before_robot_lost_after_the_load_changes_nothing_for_the_pizza() {
+fn robot_lost_after_load_does_not_affect_bake() {
     let mut line = at(S::Baking, 2, 1, 1);
     line.device("b1").faults.cut = true;
     assert!(discards(&ends_ready(line)).is_empty());
@@ -149,7 +150,7 @@ fn a_before_robot_lost_after_the_load_changes_nothing_for_the_pizza() {
 
 // 5
 #[test]
-fn a_before_robot_lost_during_the_load_leaves_the_oven_to_say_who_has_the_pizza() {
+fn load_by_lost_robot_succeeds_if_oven_reports_pizza() {
     let mut line = Line::new(2, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until("the load is under way", |l| l.events.iter().any(|e| is_start_of(e, "load")));
@@ -163,7 +164,7 @@ fn is_start_of(event: &Event, job: &str) -> bool {
 
 // 5
 #[test]
-fn a_before_robot_switched_off_before_it_let_go_took_the_pizza_along() {
+fn pizza_is_remade_after_power_loss_during_load() {
     let mut line = Line::new(2, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until("the load is under way", |l| l.events.iter().any(|e| is_start_of(e, "load")));
@@ -178,7 +179,7 @@ fn a_before_robot_switched_off_before_it_let_go_took_the_pizza_along() {
 
 // 6
 #[test]
-fn an_idle_after_robot_lost_has_its_exits_planned_again() {
+fn other_robot_is_reserved_if_robot_reserved_for_unloading_is_lost() {
     let mut line = at(S::Baking, 1, 1, 2);
     let reserved = line.pizza().exit.clone().expect("an exit").device.to_string();
     line.device(&reserved).faults.cut = true;
@@ -190,7 +191,7 @@ fn an_idle_after_robot_lost_has_its_exits_planned_again() {
 
 // 7
 #[test]
-fn an_after_robot_lost_before_it_took_the_pizza_out_is_replaced_inside_the_window() {
+fn other_robot_unloads_pizza_if_robot_is_lost_before_unload() {
     let mut line = Line::new(1, 1, 2, 0);
     line.configure(|s| s.lease_ms = 1_000);
     line.order("o1", &["plain"]);
@@ -203,25 +204,28 @@ fn an_after_robot_lost_before_it_took_the_pizza_out_is_replaced_inside_the_windo
 
 // 8
 #[test]
-fn an_after_robot_lost_while_finishing_has_its_pizza_remade_and_its_own_is_a_spare() {
+fn person_is_asked_to_remove_surplus_pizza_after_robot_is_lost_while_finishing() {
     let mut line = at(S::Finishing, 1, 1, 2);
     let robot = line.pizza().place().expect("a gripper").device.to_string();
     line.device(&robot).faults.cut = true;
     line.pass(10_000);
-    assert_eq!(line.world.packed.len(), 1, "it went on and packed it");
+    assert_eq!(line.world.packed.len(), 1, "the robot continued and packed the pizza");
     line.device(&robot).faults.cut = false;
     line.pass(2_000);
-    let spare = line.world.packed[0];
-    let asked = |q: &Question| *q == Question::RemoveFromCounter { pizza: spare };
-    assert!(line.questions().iter().any(|i| asked(&i.question)), "a person is asked to throw the spare away");
+    let surplus = line.world.packed[0];
+    let asked = |q: &Question| *q == Question::RemoveFromCounter { pizza: surplus };
+    assert!(
+        line.questions().iter().any(|i| asked(&i.question)),
+        "a person must be asked to throw away the surplus pizza"
+    );
     let line = ends_ready(line);
-    let order = line.archived(&"o1".parse().expect("an id")).expect("it ended").order;
-    assert_ne!(order.pizzas[0], spare);
+    let order = line.archived(&"o1".parse().expect("a valid ID")).expect("the order is archived").order;
+    assert_ne!(order.pizzas[0], surplus);
 }
 
 // 9
 #[test]
-fn one_robot_of_each_kind_fails_and_the_others_take_over() {
+fn remaining_robots_take_over_work_of_lost_robots() {
     let mut line = Line::new(2, 2, 2, 0);
     line.order("o1", &["plain", "plain", "plain", "plain"]);
     line.pass(2_000);
@@ -233,12 +237,12 @@ fn one_robot_of_each_kind_fails_and_the_others_take_over() {
 
 // 10
 #[test]
-fn the_last_before_robot_lost_puts_the_kitchen_out_of_order_and_gives_back_what_is_not_begun() {
+fn backend_orders_are_returned_if_last_before_oven_robot_is_lost() {
     let mut line = Line::new(1, 1, 1, 0);
     line.assign("begun", &["plain"], 1);
     line.until_state(S::Baking);
     line.assign("waiting", &["plain", "plain"], 1);
-    line.until("the next is begun", |l| {
+    line.until("the next order has started", |l| {
         l.kitchen().order(&"waiting".parse().unwrap()).unwrap().status == OrderStatus::InProgress
     });
     line.backend_answers = false;
@@ -252,9 +256,9 @@ fn the_last_before_robot_lost_puts_the_kitchen_out_of_order_and_gives_back_what_
     line.pass(11_000);
     assert_eq!(line.end_of("untouched"), Some(OrderStatus::Returned));
     assert_eq!(line.end_of("local"), None);
-    line.until("what bakes is finished", |l| l.end_of("begun") == Some(OrderStatus::Ready));
+    line.until("the baked pizza is packed", |l| l.end_of("begun") == Some(OrderStatus::Ready));
     line.device("b1").faults.cut = false;
-    line.until("the rest is made", |l| {
+    line.until("the other orders are ready", |l| {
         l.end_of("local") == Some(OrderStatus::Ready) && l.end_of("waiting") == Some(OrderStatus::Ready)
     });
     line.assert_sound();
@@ -262,21 +266,21 @@ fn the_last_before_robot_lost_puts_the_kitchen_out_of_order_and_gives_back_what_
 
 // 11
 #[test]
-fn the_last_after_robot_lost_stops_loading_at_once() {
+fn no_pizza_is_started_if_last_after_oven_robot_is_lost() {
     let mut line = Line::new(2, 2, 1, 0);
     line.device("a1").faults.cut = true;
     line.pass(6_000);
     assert_eq!(line.kitchen().status().text(), "OUT_OF_ORDER(finish)");
     line.order("o1", &["plain"]);
     line.pass(60_000);
-    assert!(line.world.started.is_empty(), "nothing is begun that can't be taken out");
+    assert!(line.world.started.is_empty(), "no pizza may be started if no robot can take it out of the oven");
     line.device("a1").faults.cut = false;
     ends_ready(line);
 }
 
 // 11
 #[test]
-fn a_prepared_pizza_stays_out_of_the_oven_when_the_last_exit_is_lost() {
+fn prepared_pizza_is_not_loaded_if_no_robot_can_unload_it() {
     let mut line = Line::new(1, 1, 1, 0);
     line.device("b1").faults.slow_percent = 200;
     line.order("o1", &["plain"]);
@@ -289,18 +293,18 @@ fn a_prepared_pizza_stays_out_of_the_oven_when_the_last_exit_is_lost() {
 
 // 12
 #[test]
-fn an_oven_that_fails_in_mid_bake_has_its_pizza_remade_with_a_record_of_why() {
+fn oven_failure_is_recorded_and_pizza_is_remade() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.device("oven1").faults.fail = 1;
     let line = ends_ready(line);
-    let order = line.archived(&"o1".parse().expect("an id")).expect("it ended").order;
+    let order = line.archived(&"o1".parse().expect("a valid ID")).expect("the order is archived").order;
     assert_eq!(order.discarded[0].reason, Spoiled::BakeFailed);
     assert!(order.discarded[0].history.iter().any(|a| a.outcome == "FAILED MECHANICAL"));
 }
 
 // 12
 #[test]
-fn an_oven_that_reboots_in_mid_bake_has_its_pizza_remade_and_a_person_clears_the_slot() {
+fn oven_rebooted_during_bake_must_be_cleared_by_person() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.reboot("oven1", 1_000);
     line.pass(1_000);
@@ -311,14 +315,14 @@ fn an_oven_that_reboots_in_mid_bake_has_its_pizza_remade_and_a_person_clears_the
 
 // 13
 #[test]
-fn an_oven_without_a_connection_is_unloaded_by_the_timer_and_gets_no_second_pizza() {
+fn disconnected_oven_is_unloaded_after_planned_baking_time() {
     let mut line = at(S::Baking, 1, 1, 1);
     line.order("o2", &["plain"]);
     line.device("oven1").faults.cut = true;
     line.until("the first is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     assert!(discards(&line).is_empty());
     let bakes = line.world.started.keys().filter(|a| a.task.job.as_str() == "bake").count();
-    assert_eq!(bakes, 1, "no second pizza went in");
+    assert_eq!(bakes, 1, "no second pizza may be put into the oven");
     line.device("oven1").faults.cut = false;
     line.until("the second is ready", |l| l.end_of("o2") == Some(OrderStatus::Ready));
     line.assert_sound();
@@ -326,7 +330,7 @@ fn an_oven_without_a_connection_is_unloaded_by_the_timer_and_gets_no_second_pizz
 
 // 14
 #[test]
-fn prepared_pizzas_are_discarded_once_stale_when_the_last_oven_fails() {
+fn prepared_pizza_becomes_stale_if_no_oven_is_available() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.device("oven1").faults.cut = true;
     line.pass(6_000);
@@ -339,44 +343,44 @@ fn prepared_pizzas_are_discarded_once_stale_when_the_last_oven_fails() {
 
 // 15
 #[test]
-fn a_camera_that_says_bad_has_the_pizza_remade_and_the_robot_blamed() {
+fn pizza_rejected_by_camera_is_remade() {
     let mut line = Line::new(2, 1, 1, 1);
     line.device("cam1").faults.verdicts = (1, "FAIL");
     line.order("o1", &["seen"]);
     let line = ends_ready(line);
     assert_eq!(discards(&line), [Spoiled::JudgedBad]);
     assert_eq!(line.known("b1").failures_total, 1);
-    assert!(line.world.lanes.is_empty(), "the bad one does not stay in the gripper");
+    assert!(line.world.lanes.is_empty(), "the rejected pizza does not stay in the gripper");
 }
 
 // 15
 #[test]
-fn a_camera_that_is_unsure_takes_a_second_look() {
+fn pizza_is_inspected_again_if_camera_is_unsure() {
     let mut line = Line::new(1, 1, 1, 1);
     line.device("cam1").faults.verdicts = (1, "UNSURE");
     line.order("o1", &["strict"]);
     let line = ends_ready(line);
     assert!(discards(&line).is_empty());
-    let looks = line.world.started.keys().filter(|a| a.task.job.as_str() == "inspect-prep").count();
-    assert_eq!(looks, 2);
+    let inspections = line.world.started.keys().filter(|a| a.task.job.as_str() == "inspect-prep").count();
+    assert_eq!(inspections, 2);
 }
 
 // 15
 #[test]
-fn every_step_of_a_pizza_is_judged_also_the_packed_one_on_the_counter() {
+fn every_step_of_strict_recipe_is_inspected() {
     let mut line = Line::new(1, 1, 1, 1);
     line.order("o1", &["strict"]);
     let line = ends_ready(line);
-    let order = line.archived(&line.orders[0]).expect("it ended").order;
-    let looks = line.world.started.keys().filter(|a| a.task.job.as_str().starts_with("inspect")).count();
-    assert_eq!(looks, 3, "{order:?}");
-    assert_eq!(line.known("cam1").refusals, 0, "a camera is told where to look");
+    let order = line.archived(&line.orders[0]).expect("the order is archived").order;
+    let inspections = line.world.started.keys().filter(|a| a.task.job.as_str().starts_with("inspect")).count();
+    assert_eq!(inspections, 3, "{order:?}");
+    assert_eq!(line.known("cam1").refusals, 0, "the instructions name the station to inspect");
     assert_eq!(line.known("cam1").failures_total, 0);
 }
 
 // 16
 #[test]
-fn without_a_camera_a_wanted_verdict_is_marked_and_a_required_one_is_a_persons() {
+fn inspection_without_camera_is_skipped_and_recorded_or_done_by_person() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["seen"]);
     let mut line = ends_ready(line);
@@ -394,7 +398,7 @@ fn without_a_camera_a_wanted_verdict_is_marked_and_a_required_one_is_a_persons()
 
 // 16
 #[test]
-fn a_camera_that_hangs_does_not_block_the_line() {
+fn stuck_camera_does_not_block_order() {
     let mut line = Line::new(1, 1, 1, 1);
     line.device("cam1").faults.hung = true;
     line.order("o1", &["seen"]);
@@ -403,7 +407,7 @@ fn a_camera_that_hangs_does_not_block_the_line() {
 
 // 16
 #[test]
-fn a_camera_that_refuses_everything_is_not_waited_for_and_burns_nothing() {
+fn pizzas_do_not_burn_while_camera_refuses_tasks() {
     let mut line = Line::new(2, 3, 1, 1);
     line.device("cam1").faults.refuse = Some((100, None));
     line.order("o1", &["seen"; 6]);
@@ -414,24 +418,24 @@ fn a_camera_that_refuses_everything_is_not_waited_for_and_burns_nothing() {
 
 // 17
 #[test]
-fn a_robot_that_hangs_while_its_heart_beats_is_stuck_and_its_work_goes_on_elsewhere() {
+fn robot_that_makes_no_progress_is_quarantined_and_replaced() {
     let mut line = at(S::Prepping, 2, 1, 1);
     line.device("b1").faults.hung = true;
     line.until("b1 is stuck", |l| l.known("b1").life == Life::Stuck);
     assert!(line.known("b1").quarantine.is_some());
-    assert!(line.kitchen().outbox().any(|i| i.device.as_str() == "b1"), "it is told to stop");
+    assert!(line.kitchen().outbox().any(|i| i.device.as_str() == "b1"), "the robot must be told to stop");
     ends_ready(line);
 }
 
 // 17
 #[test]
-fn a_robot_that_hangs_in_the_middle_of_anything_keeps_no_order_waiting() {
+fn robot_stuck_in_any_step_does_not_block_order() {
     let states = [S::Prepping, S::Loading, S::Unloading, S::Finishing];
     for (state, shows_its_task) in states.into_iter().flat_map(|state| [(state, false), (state, true)]) {
         let mut line = at(state, 2, 2, 2);
         let busy = line.kitchen().attempts().find(|a| a.device.as_str() != "oven1" && a.device.as_str() != "oven2");
-        let robot = busy.expect("a robot is at it").device.clone();
-        line.until("it is at work", |l| l.world.started.values().any(|d| *d == robot));
+        let robot = busy.expect("a robot is working on it").device.clone();
+        line.until("the robot is working", |l| l.world.started.values().any(|d| *d == robot));
         let faults = &mut line.device(robot.as_str()).faults;
         (faults.hung, faults.frozen) = (!shows_its_task, shows_its_task);
         ends_ready(line);
@@ -440,10 +444,10 @@ fn a_robot_that_hangs_in_the_middle_of_anything_keeps_no_order_waiting() {
 
 // 5
 #[test]
-fn what_was_thrown_away_from_an_oven_is_fetched_only_once() {
+fn pizza_cancelled_in_oven_is_removed_once() {
     let mut line = at(S::Baking, 2, 2, 1);
     line.cancel("o1");
-    line.until("its oven is empty", |l| l.world.lanes.is_empty());
+    line.until("the oven is empty", |l| l.world.lanes.is_empty());
     line.pass(30_000);
     let discards = line.world.started.keys().filter(|a| a.task.job.as_str() == "discard").count();
     assert_eq!(discards, 1);
@@ -452,7 +456,7 @@ fn what_was_thrown_away_from_an_oven_is_fetched_only_once() {
 
 // 17
 #[test]
-fn a_proof_by_time_waits_for_the_longest_lease_that_was_ever_allowed() {
+fn attempt_is_not_considered_ended_before_longest_possible_lease_ends() {
     let mut line = Line::new(2, 1, 1, 0);
     line.configure(|s| s.lease_ms = 30_000);
     line.order("o1", &["plain"]);
@@ -463,13 +467,13 @@ fn a_proof_by_time_waits_for_the_longest_lease_that_was_ever_allowed() {
     line.device("b1").faults.cut = true;
     line.until("b1 is lost", |l| l.known("b1").life == Life::Lost);
     let doubt = line.kitchen().attempts().find(|a| a.device.as_str() == "b1").expect("its attempt is in doubt");
-    assert!(doubt.proof_at.expect("time can prove it") >= cut_at + 30_000, "{doubt:?}");
+    assert!(doubt.proof_at.expect("the time at which it will have ended is known") >= cut_at + 30_000, "{doubt:?}");
     ends_ready(line);
 }
 
 // 36
 #[test]
-fn what_is_cancelled_while_it_leaves_the_oven_is_thrown_away_once() {
+fn pizza_cancelled_during_unload_is_removed_once() {
     let mut line = at(S::Baking, 1, 2, 2);
     line.until_state(S::Unloading);
     line.pass(500);
@@ -477,16 +481,16 @@ fn what_is_cancelled_while_it_leaves_the_oven_is_thrown_away_once() {
     line.device("oven1").faults.cut = true;
     line.pass(1_600);
     line.device("oven1").faults.cut = false;
-    line.until("nothing lies anywhere", |l| l.world.lanes.is_empty());
+    line.until("all lanes are empty", |l| l.world.lanes.is_empty());
     line.pass(30_000);
     let discards = line.world.started.keys().filter(|a| a.task.job.as_str() == "discard").count();
-    assert_eq!(discards, 1, "the slot was empty when the robot said that it has the pizza");
+    assert_eq!(discards, 1, "the slot was empty once the robot had reported the pizza");
     line.assert_sound();
 }
 
 // 31
 #[test]
-fn a_refusal_that_crosses_a_cancellation_frees_its_lane() {
+fn lane_is_freed_if_refusal_and_cancellation_cross() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Loading);
@@ -495,17 +499,17 @@ fn a_refusal_that_crosses_a_cancellation_frees_its_lane() {
     line.pass(1);
     line.cancel("o1");
     line.pass(60_000);
-    assert_eq!(line.kitchen().attempts().count(), 0, "the oven said that it never starts");
+    assert_eq!(line.kitchen().attempts().count(), 0, "the oven reported that the bake will never start");
     line.order("o2", &["plain"]);
-    line.until("its slot is used again", |l| l.end_of("o2") == Some(OrderStatus::Ready));
+    line.until("the slot is used again", |l| l.end_of("o2") == Some(OrderStatus::Ready));
     line.assert_sound();
 }
 
 // 41
 #[test]
-fn what_an_oven_said_to_a_former_tenure_sends_nobody_there() {
+fn late_oven_report_does_not_send_robot_to_empty_slot() {
     let mut line = at(S::Unloading, 1, 1, 2);
-    // Nobody is in charge while the robot takes it out, and the oven's word of that comes late.
+    // No node is in charge while the robot is taking the pizza out, and the oven's report is late.
     for id in ["oven1", "a1", "a2"] {
         line.device(id).faults.cut = true;
     }
@@ -519,28 +523,28 @@ fn what_an_oven_said_to_a_former_tenure_sends_nobody_there() {
     line.device("oven1").faults.cut = false;
     line.until("it is thrown away", |l| l.world.lanes.is_empty());
     let discards = line.world.started.keys().filter(|a| a.task.job.as_str() == "discard").count();
-    assert_eq!(discards, 1, "one from the gripper, and none from the slot that is empty");
+    assert_eq!(discards, 1, "one from the gripper, none from the empty slot");
     ends_ready(line);
 }
 
 // 18
 #[test]
-fn a_rebooted_robot_is_cleared_by_a_person_tests_itself_and_does_one_trial_task() {
+fn rebooted_robot_is_cleared_and_tested_before_its_trial_task() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.reboot("b1", 500);
     line.pass(20_000);
-    assert!(line.world.started.keys().all(|a| a.task.pizza.generation == 0), "nothing resumes by itself");
+    assert!(line.world.started.keys().all(|a| a.task.pizza.generation == 0), "no work may resume automatically");
     let question = line.questions().remove(0).question;
     assert!(matches!(question, Question::ClearLane { .. }), "{question:?}");
     line.answer_all();
-    line.until("it is on trial", |l| l.known("b1").recovery == brigade_kitchen::device::Recovery::Trial);
+    line.until("the robot may do a trial task", |l| l.known("b1").recovery == brigade_kitchen::device::Recovery::Trial);
     let line = ends_ready(line);
     assert_eq!(line.known("b1").recovery, brigade_kitchen::device::Recovery::Ready);
 }
 
 // 18
 #[test]
-fn a_robot_that_fails_on_trial_goes_back_into_a_longer_quarantine() {
+fn robot_that_fails_its_trial_task_returns_to_quarantine() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.reboot("b1", 500);
     line.pass(1_000);
@@ -555,7 +559,7 @@ fn a_robot_that_fails_on_trial_goes_back_into_a_longer_quarantine() {
 
 // 19
 #[test]
-fn a_robot_back_with_the_same_boot_has_what_it_did_merged_when_nothing_replaced_it() {
+fn robot_reconnected_without_reboot_continues_its_work() {
     let mut line = at(S::Baking, 1, 1, 1);
     line.until_state(S::Unloading);
     line.device("a1").faults.cut = true;
@@ -569,7 +573,7 @@ fn a_robot_back_with_the_same_boot_has_what_it_did_merged_when_nothing_replaced_
 
 // 30, 32
 #[test]
-fn the_same_report_twice_and_late_ones_have_no_effect() {
+fn repeated_and_late_reports_have_no_effect() {
     let mut line = Line::new(2, 2, 2, 1);
     for id in ["b1", "b2", "oven1", "oven2", "a1", "a2", "cam1"] {
         line.device(id).faults.repeats = true;
@@ -582,7 +586,7 @@ fn the_same_report_twice_and_late_ones_have_no_effect() {
 
 // 31
 #[test]
-fn a_refused_start_never_happened_and_is_tried_again() {
+fn refused_task_is_retried() {
     let mut line = Line::new(1, 1, 1, 0);
     line.device("b1").faults.refuse = Some((2, Some(CommandResult::RejectedBusy)));
     line.device("a1").faults.refuse = Some((1, Some(CommandResult::RejectedMode)));
@@ -593,7 +597,7 @@ fn a_refused_start_never_happened_and_is_tried_again() {
 
 // 31
 #[test]
-fn a_robot_that_refuses_everything_is_put_out_of_order() {
+fn robot_that_refuses_all_tasks_is_quarantined() {
     let mut line = Line::new(2, 2, 2, 0);
     line.configure(|s| s.failures_max = 1);
     line.device("b1").faults.refuse = Some((u32::MAX, None));
@@ -605,7 +609,7 @@ fn a_robot_that_refuses_everything_is_put_out_of_order() {
 
 // 35
 #[test]
-fn an_item_that_fails_on_two_devices_of_a_kind_is_parked_and_the_robots_are_forgiven() {
+fn item_that_fails_on_two_robots_waits_for_person() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("b1").faults.fail = 1;
     line.device("b2").faults.fail = 1;
@@ -613,7 +617,7 @@ fn an_item_that_fails_on_two_devices_of_a_kind_is_parked_and_the_robots_are_forg
     line.until("a person is asked", |l| l.questions().iter().any(|i| matches!(i.question, Question::ItemFails { .. })));
     assert!(line.known("b1").failures.is_empty() && line.known("b2").failures.is_empty());
     line.order("o2", &["plain"]);
-    line.until("the others go on", |l| l.end_of("o2") == Some(OrderStatus::Ready));
+    line.until("the other order is ready", |l| l.end_of("o2") == Some(OrderStatus::Ready));
     assert_eq!(line.end_of("o1"), None);
     line.answer_all();
     ends_ready(line);
@@ -621,7 +625,7 @@ fn an_item_that_fails_on_two_devices_of_a_kind_is_parked_and_the_robots_are_forg
 
 // 35
 #[test]
-fn an_item_that_a_person_gives_up_fails_its_order() {
+fn order_fails_if_person_gives_up_item() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("b1").faults.fail = 1;
     line.device("b2").faults.fail = 1;
@@ -631,13 +635,13 @@ fn an_item_that_a_person_gives_up_fails_its_order() {
     line.decide(incident, brigade_kitchen::Decision::GiveUp);
     assert_eq!(line.end_of("o1"), Some(OrderStatus::Failed));
     line.pass(60_000);
-    assert!(line.world.lanes.is_empty(), "what was begun is thrown away");
+    assert!(line.world.lanes.is_empty(), "pizzas in progress are thrown away");
     line.assert_sound();
 }
 
 // 37
 #[test]
-fn a_baked_pizza_that_nobody_fetches_burns_and_is_remade() {
+fn baked_pizza_that_is_not_unloaded_burns_and_is_remade() {
     let mut line = at(S::Baking, 1, 1, 1);
     line.device("a1").faults.cut = true;
     line.pass(90_000);
@@ -648,12 +652,12 @@ fn a_baked_pizza_that_nobody_fetches_burns_and_is_remade() {
 
 // 41
 #[test]
-fn a_cold_start_discards_what_lay_in_the_open_and_trusts_only_bakes_that_are_seen() {
+fn only_pizzas_reported_by_oven_are_kept_after_cold_start() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.take_charge(false);
     assert!(line.pizza().unmeasured);
     line.pass(1_000);
-    assert!(!line.pizza().unmeasured, "the oven says that it bakes");
+    assert!(!line.pizza().unmeasured, "the oven has reported the bake");
     assert!(discards(&ends_ready(line)).is_empty());
 
     let mut line = Line::new(1, 1, 1, 1);
@@ -666,7 +670,7 @@ fn a_cold_start_discards_what_lay_in_the_open_and_trusts_only_bakes_that_are_see
 
 // 41
 #[test]
-fn a_power_cut_of_the_whole_kitchen_loses_no_order() {
+fn no_orders_are_lost_after_power_cut_in_whole_kitchen() {
     let mut line = Line::new(2, 2, 2, 1);
     line.order("o1", &["seen", "plain", "strict"]);
     line.pass(18_000);
@@ -687,25 +691,25 @@ fn a_power_cut_of_the_whole_kitchen_loses_no_order() {
 
 // 42
 #[test]
-fn an_emergency_stop_holds_the_zone_until_it_is_reset_and_a_person_confirms() {
+fn zone_stays_on_hold_after_emergency_stop_until_person_confirms_reset() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.device("b1").estop = true;
     line.pass(1_000);
-    assert!(line.kitchen().is_held(&"a1".parse().expect("an id")));
+    assert!(line.kitchen().is_held(&"a1".parse().expect("a valid ID")));
     let incident = line.questions()[0].id;
     let reply = line.decide(incident, brigade_kitchen::Decision::Resolved);
     assert!(matches!(reply, brigade_kitchen::Reply::Refused(_)), "the button is still pressed");
     line.pass(60_000);
-    assert_eq!(line.known("b1").life, Life::Live, "standing still on command is not being stuck");
+    assert_eq!(line.known("b1").life, Life::Live, "a robot that has been stopped is not considered stuck");
     line.answer_all();
-    assert!(!line.kitchen().is_held(&"a1".parse().expect("an id")));
+    assert!(!line.kitchen().is_held(&"a1".parse().expect("a valid ID")));
     ends_ready(line);
 }
 
 // 25, 26
 #[test]
-fn a_change_of_charge_in_every_phase_loses_nothing_and_does_nothing_twice() {
-    // Baked is left in the same entry: nothing can come between.
+fn no_pizzas_are_lost_if_leader_changes_in_any_phase() {
+    // `Baked` is not included, because a pizza enters and leaves that state within a single entry.
     let phases = [S::Prepping, S::Prepped, S::Loading, S::Baking, S::Unloading, S::Unloaded, S::Finishing, S::Finished];
     for state in phases {
         let mut line = Line::new(1, 1, 1, 1);
@@ -719,7 +723,7 @@ fn a_change_of_charge_in_every_phase_loses_nothing_and_does_nothing_twice() {
 
 // 36
 #[test]
-fn a_drained_robot_finishes_what_it_holds_and_gets_nothing_more() {
+fn drained_robot_finishes_its_work_but_receives_no_new_tasks() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.direct("b1", Directive::Drain);
     let mut line = ends_ready(line);
@@ -727,27 +731,27 @@ fn a_drained_robot_finishes_what_it_holds_and_gets_nothing_more() {
     line.pass(60_000);
     assert_eq!(line.state(), Some(S::Queued));
     line.direct("b1", Directive::Resume);
-    line.until("it goes on", |l| l.end_of("o2") == Some(OrderStatus::Ready));
+    line.until("the order is ready", |l| l.end_of("o2") == Some(OrderStatus::Ready));
     line.assert_sound();
 }
 
 // 38
 #[test]
-fn a_robot_at_half_speed_is_known_for_it_and_its_exits_are_planned_longer() {
+fn more_time_is_reserved_for_slow_robot_to_unload_oven() {
     let mut line = Line::new(1, 1, 1, 0);
     line.device("a1").faults.slow_percent = 200;
     line.order("o1", &["plain"; 6]);
     let mut line = ends_ready(line);
     let pace = line
         .kitchen()
-        .learned(&"a1".parse().expect("an id"), brigade_kitchen::Action::Finish)
-        .expect("it was seen")
+        .learned(&"a1".parse().expect("a valid ID"), brigade_kitchen::Action::Finish)
+        .expect("its speed is known")
         .overall
         .mean;
     assert!((1_700..=2_000).contains(&pace), "{pace}");
     line.order("o2", &["plain"]);
     line.until_state(S::Baking);
     let exit = line.pizza().exit.clone().expect("an exit");
-    assert!(exit.until - exit.from > 8_000, "{exit:?}: 5 s of work by the recipe");
+    assert!(exit.until - exit.from > 8_000, "{exit:?}: the recipe plans 5 s of work");
     assert!(discards(&line).is_empty());
 }

@@ -1,55 +1,54 @@
-//! What really happened: which pizza is where, which attempts were started, what was packed. It never asks the kitchen.
+//! The physical world: where each pizza is, which attempts were started, and which pizzas were packed. It has no access to the kitchen.
 //!
-//! Model devices write here; tests read `violations`, which must stay empty.
+//! Model devices change it. Tests read `violations`, which must stay empty.
 
 use std::collections::BTreeMap;
 
 use brigade_kitchen::{AttemptId, DeviceId, Lane, PizzaId, Place};
 
-/// The physical record.
 #[derive(Default)]
 pub struct World {
-    /// What lies on each lane.
+    /// Pizzas by lane.
     pub lanes: BTreeMap<Place, PizzaId>,
     /// Packed pizzas on the counter.
     pub counter: Vec<PizzaId>,
-    /// Every pizza that was ever packed.
+    /// All pizzas that have ever been packed.
     pub packed: Vec<PizzaId>,
-    /// Attempts that were started, each with its device.
+    /// Attempts that have been started, and the device that started each of them.
     pub started: BTreeMap<AttemptId, DeviceId>,
-    /// What must never happen, and did.
+    /// Physical events that must never happen.
     pub violations: Vec<String>,
 }
 
-/// A lane of a device, by parts.
+/// Returns a lane of a device.
 pub fn place(device: &DeviceId, lane: Lane) -> Place {
     Place { device: device.clone(), lane }
 }
 
 impl World {
-    /// A device begins an attempt: at most once, and one device only.
+    /// Records that a device has started an attempt. Each attempt may start only once.
     pub fn start(&mut self, attempt: AttemptId, device: &DeviceId) {
         if let Some(before) = self.started.insert(attempt, device.clone()) {
             self.violations.push(format!("{attempt} was started on {before} and again on {device}"));
         }
     }
 
-    /// Something comes onto a lane, which must be empty; and there is only one pizza of this name.
+    /// Puts a pizza onto a lane, which must be empty. The pizza must not be anywhere else.
     pub fn put(&mut self, place: Place, pizza: PizzaId) {
         if let Some((other, _)) = self.lanes.iter().find(|(_, p)| **p == pizza) {
-            self.violations.push(format!("{pizza} is made on {place} and lies on {other}"));
+            self.violations.push(format!("{pizza} was put onto {place}, but it is also on {other}"));
         }
         if let Some(other) = self.lanes.insert(place.clone(), pizza) {
-            self.violations.push(format!("{pizza} was put onto {place}, where {other} lies"));
+            self.violations.push(format!("{pizza} was put onto {place}, which already holds {other}"));
         }
     }
 
-    /// Takes what lies on a lane.
+    /// Removes the pizza from a lane, and returns it.
     pub fn take(&mut self, place: &Place) -> Option<PizzaId> {
         self.lanes.remove(place)
     }
 
-    /// Moves this pizza; false when it is not there.
+    /// Moves a pizza. Returns false if it is not at `from`.
     pub fn carry(&mut self, pizza: PizzaId, from: &Place, to: Place) -> bool {
         if self.lanes.get(from) != Some(&pizza) {
             return false;
@@ -59,7 +58,7 @@ impl World {
         true
     }
 
-    /// Packs a pizza: each at most once.
+    /// Packs a pizza. Each pizza may be packed only once.
     pub fn pack(&mut self, pizza: PizzaId) {
         if self.packed.contains(&pizza) {
             self.violations.push(format!("{pizza} was packed twice"));

@@ -1,4 +1,4 @@
-//! Everything that can happen next, in any order and at any time: `Protocol` is the model that the checker walks through.
+//! The actions that are possible in each state. The checker explores all orders in which they can happen. `Protocol` is the model.
 
 use stateright::{Model, Property};
 
@@ -8,49 +8,50 @@ use super::guards::{Bounds, Guards};
 use super::properties;
 use super::state::{ATTEMPTS, BOTH, State};
 
-/// The protocol, with these guards, as far as these bounds.
+/// The protocol with these guards, explored within these bounds.
 #[derive(Clone, Copy, Debug)]
 pub struct Protocol {
     pub guards: Guards,
     pub bounds: Bounds,
 }
 
-/// One thing that happens.
+/// An action that changes the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
-    /// Time passes, for everybody.
+    /// Time passes for all processes.
     Tick,
-    /// The other node is elected, and its TakeCharge is applied.
+    /// The other node is elected, and its `TakeCharge` entry is applied.
     TakeCharge,
     /// The kitchen opens the next attempt on this device.
     Open { device: u8 },
-    /// A controller that was replaced opens one in its own view, without a commit: only where that guard is off.
+    /// A controller that has been replaced opens an attempt in its own view, although the entry is never committed. Only possible without
+    /// the guard `commit_first`.
     OpenAlone { node: u8, device: u8 },
-    /// `request_cancel`: overdue, or not wanted any more.
+    /// `request_cancel`: the attempt is overdue or no longer wanted.
     RequestCancel { attempt: usize },
-    /// A heartbeat passes the check of the quorum lease.
+    /// A heartbeat passes the quorum-lease check.
     Admit { node: u8, device: u8 },
-    /// The controller goes on after that check, and answers.
+    /// The controller continues after that check, and answers the heartbeat.
     Answer { node: u8, device: u8 },
-    /// `judge_now`: LOST. No lease from here on.
+    /// `judge_one`: the leader considers the device LOST, proposes `JudgeDevice`, and sends it no more leases.
     Judge { device: u8 },
-    /// That judgement is applied.
+    /// `JudgeDevice` is applied.
     JudgeDevice { device: u8 },
-    /// "Deadlines are due" is proposed, with this moment's time: something on the device is overdue.
+    /// `DeadlinesDue` is proposed with the current time, because an attempt on the device is overdue.
     ProposeDeadlines { device: u8 },
-    /// It is applied: the device is stuck.
+    /// `DeadlinesDue` is applied: the device is now considered stuck.
     DeadlinesDue { device: u8 },
-    /// The time of a proof has come.
+    /// An attempt is proven to have ended, because enough time has passed.
     Prove,
-    /// A report reaches the log.
+    /// A report is recorded in the log.
     RecordReport(Report),
-    /// A device takes an instruction or a lease off the bus.
+    /// A device receives an instruction or a lease from the bus.
     Receive(Message),
-    /// A device hears who is in charge, from `ctl/leader` or a question.
+    /// A device learns of a higher epoch, from `ctl/leader` or an instruction such as `state.get`.
     HearEpoch { device: u8, epoch: u8 },
-    /// A device starts what it may start.
+    /// A device starts a task, if it is allowed to.
     Start { device: u8, attempt: usize },
-    /// A task ends well. Its watchdog ends it otherwise.
+    /// A task succeeds. If this does not happen, the watchdog stops the task.
     End { device: u8, attempt: usize },
     /// A waiting task expires.
     Expire { device: u8, attempt: usize },
@@ -67,14 +68,14 @@ impl Model for Protocol {
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
-        // Before anything is begun, time changes nothing.
+        // Before the first attempt is opened, the passage of time has no effect.
         if state.kitchen.attempts[0].is_some() {
             actions.push(Action::Tick);
         }
-        self.of_the_log(state, actions);
-        BOTH.into_iter().for_each(|node| self.of_a_controller(state, node, actions));
-        BOTH.into_iter().for_each(|device| self.of_a_device(state, device, actions));
-        self.of_the_bus(state, actions);
+        self.add_log_actions(state, actions);
+        BOTH.into_iter().for_each(|node| self.add_controller_actions(state, node, actions));
+        BOTH.into_iter().for_each(|device| self.add_device_actions(state, device, actions));
+        self.add_bus_actions(state, actions);
     }
 
     fn next_state(&self, before: &State, action: Action) -> Option<State> {
@@ -82,12 +83,12 @@ impl Model for Protocol {
         self.act(&mut state, action);
         self.report(before, &mut state);
         state.dispatch();
-        state.forget_what_is_decided(&self.guards, &self.bounds);
-        state.forget_what_can_not_matter(&self.guards, &self.bounds);
+        state.forget_decided_data(&self.guards, &self.bounds);
+        state.forget_irrelevant_messages(&self.guards, &self.bounds);
         (state != *before).then_some(state)
     }
 
-    /// Once the last attempt has run, nothing new can come.
+    /// Returns false once the last attempt has ended, because nothing new can follow.
     fn within_boundary(&self, state: &State) -> bool {
         state.devices.iter().all(|device| !device.tasks[ATTEMPTS - 1].state.is_over())
     }
@@ -98,10 +99,10 @@ impl Model for Protocol {
 }
 
 impl Protocol {
-    fn of_the_log(&self, state: &State, actions: &mut Vec<Action>) {
+    fn add_log_actions(&self, state: &State, actions: &mut Vec<Action>) {
         let kitchen = &state.kitchen;
         actions.extend(kitchen.openings().map(|device| Action::Open { device }));
-        // Of the last attempt only the start is looked at: what can become of it became of the first one.
+        // Only the start of the last attempt matters. Everything that can happen after a start is already covered by the first attempt.
         let Some(first) = kitchen.attempts[0].filter(|_| kitchen.attempts[ATTEMPTS - 1].is_none()) else { return };
         if kitchen.epoch < self.bounds.tenures && (!first.is_over() || !self.guards.commit_first) {
             actions.push(Action::TakeCharge);
@@ -114,7 +115,7 @@ impl Protocol {
             match (state.leader().judged[d], state.leader().overdue[d]) {
                 (Some(_), _) => actions.push(Action::JudgeDevice { device }),
                 (None, Some(_)) => actions.push(Action::DeadlinesDue { device }),
-                // The loss of a device without an attempt changes nothing that is looked at here.
+                // The loss of a device without an attempt changes nothing that the properties check.
                 (None, None) if works && !kitchen.devices[d].is_lost => {
                     actions.extend([Action::Judge { device }, Action::ProposeDeadlines { device }]);
                 }
@@ -123,7 +124,7 @@ impl Protocol {
         }
     }
 
-    fn of_a_controller(&self, state: &State, node: u8, actions: &mut Vec<Action>) {
+    fn add_controller_actions(&self, state: &State, node: u8, actions: &mut Vec<Action>) {
         let controller = &state.controllers[usize::from(node)];
         if controller.epoch == 0 {
             return;
@@ -144,7 +145,7 @@ impl Protocol {
         }
     }
 
-    fn of_a_device(&self, state: &State, device: u8, actions: &mut Vec<Action>) {
+    fn add_device_actions(&self, state: &State, device: u8, actions: &mut Vec<Action>) {
         let robot = &state.devices[usize::from(device)];
         for attempt in 0..ATTEMPTS {
             if robot.may_start(attempt, &self.guards, &self.bounds) {
@@ -156,7 +157,7 @@ impl Protocol {
                 _ => {}
             }
         }
-        // What happens to a device that nobody has said anything to might as well happen later.
+        // Skip a device without messages and tasks. A reboot or a higher epoch would have the same effect later.
         let is_addressed = state.bus.iter().any(|m| m.is_for(device)) || robot.tasks.iter().any(|t| t.is_open());
         if is_addressed {
             let may_reboot =
@@ -166,14 +167,14 @@ impl Protocol {
         }
     }
 
-    fn of_the_bus(&self, state: &State, actions: &mut Vec<Action>) {
+    fn add_bus_actions(&self, state: &State, actions: &mut Vec<Action>) {
         actions.extend(state.bus.iter().map(|message| match message {
             Message::Report(report) => Action::RecordReport(*report),
             Message::Cmd(_) | Message::Lease(_) => Action::Receive(*message),
         }));
     }
 
-    /// Every change of a device's tasks is reported, and a new life too.
+    /// Sends a report after every change to a device's tasks, and after every reboot.
     fn report(&self, before: &State, state: &mut State) {
         for device in BOTH {
             let (old, new) = (&before.devices[usize::from(device)], &state.devices[usize::from(device)]);
@@ -184,12 +185,12 @@ impl Protocol {
         }
     }
 
-    /// The answer to a heartbeat that was admitted.
+    /// Answers a heartbeat that has passed the quorum-lease check.
     pub fn answer(&self, state: &mut State, node: u8, device: u8) {
         let controller = &mut state.controllers[usize::from(node)];
         let Some(sent) = controller.admitted[usize::from(device)].take() else { return };
         let boot = controller.sees(&state.kitchen).devices[usize::from(device)].boot;
-        // A lease that names nothing lets nothing start.
+        // A lease that lists no attempts has no effect, so it is not sent.
         if let Some(open) = controller.names(device, boot, &state.kitchen, &self.guards).filter(|open| *open > 0) {
             let lease = Lease { device, boot, epoch: controller.epoch, sent, open };
             state.bus.send(Message::Lease(lease));

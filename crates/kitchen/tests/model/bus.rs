@@ -1,11 +1,11 @@
-//! The bus: a set of all that was sent. What is never taken out of it is lost, what is taken late was delayed, what is taken again was
-//! doubled, and nothing has an order. A controller's pause between deciding and sending is a delay like any other.
+//! The message bus, as an unordered set of all messages that have been sent. A lost message is never received, a delayed one is received
+//! late, and a duplicated one is received again. If a controller pauses between deciding and sending, the effect is the same as a delay.
 
 use super::device::TaskState;
 use super::guards::Bounds;
 use super::state::{ATTEMPTS, BOTH, Span, State};
 
-/// What is on its way.
+/// Messages that have been sent and can still be received.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Bus(pub(super) Vec<Message>);
 
@@ -32,18 +32,18 @@ pub enum Op {
     Cancel,
 }
 
-/// The answer to a heartbeat, which is known by how long ago it was sent.
+/// The response to a heartbeat. The heartbeat is identified by its age.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Lease {
     pub device: u8,
     pub boot: u8,
     pub epoch: u8,
     pub sent: Span,
-    /// The attempts that may start, one bit each.
+    /// Attempts that the device is allowed to start, one bit each.
     pub open: u8,
 }
 
-/// A device's whole state at one revision.
+/// State of a device at one revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Report {
     pub device: u8,
@@ -53,7 +53,7 @@ pub struct Report {
 }
 
 impl Message {
-    /// An instruction or a lease for this device.
+    /// Returns true for an instruction or a lease for this device.
     pub fn is_for(&self, of: u8) -> bool {
         match self {
             Self::Cmd(Cmd { device, .. }) | Self::Lease(Lease { device, .. }) => *device == of,
@@ -69,7 +69,7 @@ impl Bus {
         }
     }
 
-    /// Time passes.
+    /// Advances time by one unit.
     pub fn tick(&mut self, bounds: &Bounds) {
         for message in &mut self.0 {
             if let Message::Lease(lease) = message {
@@ -85,8 +85,8 @@ impl Bus {
 }
 
 impl State {
-    /// Whatever a controller sees in its outbox is on the bus: it may send it at any time, and what is sent late might as well have
-    /// been sent at once and delayed.
+    /// Sends all instructions in the controllers' outboxes. A controller may send them at any time, but sending an instruction late has the
+    /// same effect as a delay on the bus.
     pub fn dispatch(&mut self) {
         for node in BOTH {
             let controller = self.controllers[usize::from(node)];

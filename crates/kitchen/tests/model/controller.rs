@@ -1,71 +1,72 @@
-//! What one controller believes and remembers, as `crates/controller/src/leader/` does: its epoch, its view of the kitchen, and what it named.
-//! A controller that was replaced and does not know it goes on by the view that it had.
+//! State of one controller, as in `crates/controller/src/leader/`: its epoch, its view of the kitchen, and the attempts that its leases
+//! have listed. A controller that does not know that it has been replaced continues with its last view.
 
 use super::guards::{Bounds, Guards};
 use super::kitchen::Kitchen;
 use super::state::{ATTEMPTS, Span};
 
-/// One controller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Controller {
-    /// The epoch under which it serves; 0 while it only follows.
+    /// Epoch of its tenure, or 0 while it is a follower.
     pub epoch: u8,
-    /// What it sees of the kitchen once it was replaced; in charge it sees what the log has decided.
+    /// The controller's last view of the kitchen, once it has been replaced. None while it is in charge, because it then sees the decisions
+    /// in the log.
     pub view: Option<Kitchen>,
-    /// How long ago another node was elected, while the quorum lease may last.
+    /// How long ago another node was elected, if this controller's quorum lease may still be valid.
     pub replaced: Option<Span>,
-    /// A heartbeat of each device that passed the check of the quorum lease, by how long ago it was sent, and is not yet answered: the
-    /// pause between deciding and sending.
+    /// For each device, the age of a heartbeat that has passed the quorum-lease check but has not been answered yet. This models a pause
+    /// between the check and the response.
     pub admitted: [Option<Span>; 2],
-    /// How long ago a lease of this tenure last named each attempt.
+    /// For each attempt, how long ago a lease of this tenure last listed it.
     pub named: [Option<Span>; ATTEMPTS],
-    /// Devices that get no lease.
+    /// Devices that receive no leases.
     pub withheld: [bool; 2],
-    /// Devices whose judgement is on its way through the log, with what `named` was when it was made.
+    /// Devices for which `JudgeDevice` has been proposed but not applied, with the value of `named` at the time of the proposal.
     pub judged: [Option<[Option<Span>; ATTEMPTS]>; 2],
-    /// Devices about which "deadlines are due" is on its way through the log, with that entry's age.
+    /// Devices for which `DeadlinesDue` has been proposed but not applied, with the age of that entry.
     pub overdue: [Option<Span>; 2],
 }
 
 impl Controller {
-    /// A new tenure remembers nothing.
+    /// Starts a new tenure. The controller forgets everything from earlier tenures.
     pub fn take_charge(&mut self, epoch: u8) {
         *self = Self { epoch, ..Self::default() };
     }
 
-    /// Another node was put in charge. What was on its way through the log is refused there.
+    /// Handles the election of another node. Proposals from this controller that have not been applied yet are rejected.
     pub fn replaced(&mut self, kitchen: &Kitchen) {
-        self.view = Some(kitchen.as_seen_by_a_former_leader());
+        self.view = Some(kitchen.as_seen_by_former_leader());
         self.replaced = Some(0);
         (self.judged, self.overdue, self.named) = ([None; 2], [None; 2], [None; ATTEMPTS]);
     }
 
-    /// Time passes. A heartbeat whose answer would come too late is as good as unanswered; and whose quorum lease is over says nothing
-    /// that it could not have said before.
+    /// Advances time by one unit. Heartbeats that can no longer be answered in time are dropped. A former leader whose quorum lease has
+    /// ended is reset, because it can't send anything new.
     pub fn tick(&mut self, guards: &Guards, bounds: &Bounds) {
         let age = |span: &mut Option<Span>| *span = span.map(|s| (s + 1).min(bounds.proof(guards)));
         let judged = self.judged.iter_mut().flatten().flatten();
         self.named.iter_mut().chain(&mut self.overdue).chain(judged).for_each(age);
-        let is_worth = |s: Span| s < bounds.lease || !guards.lease_from_sending;
-        self.admitted = self.admitted.map(|sent| sent.map(|s| s + 1).filter(|s| is_worth(*s)));
+        let is_useful = |s: Span| s < bounds.lease || !guards.lease_from_sending;
+        self.admitted = self.admitted.map(|sent| sent.map(|s| s + 1).filter(|s| is_useful(*s)));
         self.replaced = self.replaced.map(|s| (s + 1).min(bounds.margin + 1));
         if !self.quorum_holds(guards, bounds) && self.admitted == [None; 2] && guards.commit_first {
             *self = Self::default();
         }
     }
 
-    /// What it sees.
+    /// Returns the kitchen as this controller sees it.
     pub fn sees<'a>(&'a self, kitchen: &'a Kitchen) -> &'a Kitchen {
         self.view.as_ref().unwrap_or(kitchen)
     }
 
-    /// `QuorumLease::holds`: another node can have been elected before it ends, but at most the largest election timeout before.
+    /// `QuorumLease::holds`: another node can be elected up to one maximum election timeout before the lease ends.
     pub fn quorum_holds(&self, guards: &Guards, bounds: &Bounds) -> bool {
         let lasts = self.replaced.is_none_or(|ago| ago <= bounds.margin);
         self.epoch > 0 && (lasts || !guards.quorum_lease)
     }
 
-    /// `lease::answer`: the attempts, as bits, that this device may start now. None: it gets no lease.
+    /// `lease::answer`: returns the attempts that this device is allowed to start now, as bits. Returns None if the device must not receive
+    /// a lease.
     pub fn names(&mut self, device: u8, boot: u8, kitchen: &Kitchen, guards: &Guards) -> Option<u8> {
         let view = *self.sees(kitchen);
         let d = usize::from(device);
@@ -77,14 +78,14 @@ impl Controller {
         for (n, attempt) in view.attempts.iter().enumerate().filter_map(|(n, a)| Some((n, a.as_ref()?))) {
             if attempt.device == device && attempt.boot == boot && attempt.is_in_outbox() && !is_overdue {
                 open |= 1 << n;
-                // A controller that was replaced is asked no more what it named.
+                // Only the controller in charge needs to remember the attempts that its leases have listed.
                 self.named[n] = (guards.names_remembered && self.view.is_none()).then_some(0);
             }
         }
         Some(open)
     }
 
-    /// The device is heard again: it gets leases once its judgement is settled.
+    /// Records that the device has reported again. It receives leases again unless a `JudgeDevice` for it is still waiting to be applied.
     pub fn heard(&mut self, device: usize) {
         self.withheld[device] &= self.judged[device].is_some();
     }

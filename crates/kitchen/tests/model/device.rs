@@ -1,37 +1,37 @@
-//! One robot with one lane, as `crates/device/src/session/` behaves: what it accepts, refuses, starts and ends.
+//! A robot with one lane, as in `crates/device/src/session/`: it accepts, refuses, starts and ends tasks.
 
 use super::bus::{Lease, Op};
 use super::guards::{Bounds, Guards};
 use super::state::{ATTEMPTS, Record, Span};
 
-/// One robot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Device {
     pub boot: u8,
-    /// The highest epoch seen in any message.
+    /// Highest epoch seen in any message.
     pub fence: u8,
-    /// How long ago the latest heartbeat was sent that was answered, while that matters.
+    /// Age of the latest heartbeat that has been answered. None once this age no longer matters.
     pub answered: Option<Span>,
     pub tasks: [Task; ATTEMPTS],
 }
 
-/// A task of the device, by its attempt.
+/// The device's task for one attempt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Task {
     pub state: TaskState,
-    /// The lease that named it last.
+    /// The last lease, if it listed the task.
     pub named: Option<Named>,
-    /// For how long it runs.
+    /// How long the task has been running.
     pub runs: Span,
 }
 
-/// What is remembered of a lease.
+/// The part of a lease that a task remembers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Named {
     pub epoch: u8,
-    /// How long ago the heartbeat that it answers was sent.
+    /// Age of the heartbeat that the lease answers.
     pub sent: Span,
-    /// How long the device thinks that it lasts already: since the sending, where that guard is on.
+    /// Age of the lease, as measured by the device: since the heartbeat was sent if the guard `lease_from_sending` is on, otherwise since
+    /// the lease arrived.
     pub lasts: Span,
 }
 
@@ -43,7 +43,7 @@ pub enum TaskState {
     Running,
     Finished,
     Failed,
-    /// Cancelled before it ran, refused or expired.
+    /// Refused, expired, or cancelled before it started.
     NotStarted,
 }
 
@@ -60,12 +60,12 @@ impl Task {
 }
 
 impl Device {
-    /// It has heard of the first epoch, and was told nothing else.
+    /// Creates a device that has seen the first epoch and received nothing else.
     pub fn new() -> Self {
         Self { boot: 0, fence: 1, answered: None, tasks: [Task::default(); ATTEMPTS] }
     }
 
-    /// `obey`: an instruction comes in. True if anything changed that the state shows.
+    /// `execute_instruction`: handles an instruction. Returns true if a task has changed.
     pub fn obey(&mut self, epoch: u8, boot: u8, attempt: usize, op: Op, guards: &Guards) -> bool {
         self.see_epoch(epoch, guards);
         if boot != self.boot && guards.boot_check {
@@ -79,7 +79,7 @@ impl Device {
         let state = match (op, task.state) {
             (Op::Start, TaskState::Missing) if is_busy => TaskState::NotStarted,
             (Op::Start, TaskState::Missing) => TaskState::Waiting,
-            // What was cancelled before it came never starts.
+            // A task that is cancelled before it arrives never starts.
             (Op::Cancel, TaskState::Missing | TaskState::Waiting) => TaskState::NotStarted,
             (Op::Cancel, TaskState::Running) => TaskState::Failed,
             (Op::Start | Op::Cancel, known) => known,
@@ -87,7 +87,7 @@ impl Device {
         self.change(attempt, state)
     }
 
-    /// `take_lease`: it says which waiting tasks may start, and until when. One that it leaves out may not any more.
+    /// `apply_lease`: the waiting tasks that the lease lists may start until it ends. Other tasks may no longer start.
     pub fn take_lease(&mut self, lease: &Lease, guards: &Guards, bounds: &Bounds) {
         self.see_epoch(lease.epoch, guards);
         let is_ours = lease.boot == self.boot || !guards.boot_check;
@@ -106,7 +106,7 @@ impl Device {
         }
     }
 
-    /// A higher epoch ends what lower ones leased.
+    /// Handles an epoch in a message. A higher epoch invalidates all leases with a lower one.
     pub fn see_epoch(&mut self, epoch: u8, guards: &Guards) {
         if epoch > self.fence {
             self.fence = epoch;
@@ -116,7 +116,7 @@ impl Device {
         }
     }
 
-    /// `may_start`.
+    /// `may_start`: returns true if the task is waiting, a valid lease lists it, and no other task is running.
     pub fn may_start(&self, attempt: usize, guards: &Guards, bounds: &Bounds) -> bool {
         let task = &self.tasks[attempt];
         let lasts = |n: Named| n.lasts < bounds.start();
@@ -125,7 +125,7 @@ impl Device {
         task.state == TaskState::Waiting && is_named && !is_moving
     }
 
-    /// It moves, from here on. What no guard may be trusted with is looked at again here, for the record.
+    /// Starts a task. Records violations even if the guards against them are switched off.
     pub fn start(&mut self, attempt: usize, record: &mut Record, bounds: &Bounds) {
         let named = self.tasks[attempt].named;
         let is_leased = |n: Named| n.epoch == self.fence && n.sent < bounds.start();
@@ -135,7 +135,7 @@ impl Device {
         self.change(attempt, TaskState::Running);
     }
 
-    /// Time passes: leases run out, and the watchdog ends what has run for `max_ms`.
+    /// Advances time by one unit. Leases end, and the watchdog stops a task that has been running for `max_ms`.
     pub fn tick(&mut self, guards: &Guards, bounds: &Bounds) {
         self.answered = self.answered.map(|s| s + 1).filter(|s| *s < bounds.lease || !guards.lease_from_sending);
         for task in &mut self.tasks {
@@ -149,7 +149,7 @@ impl Device {
         }
     }
 
-    /// A task moves on. What its next state does not need is wiped, so that equal states are equal.
+    /// Changes the state of a task. Data that the new state does not need is cleared, so that equivalent situations have the same state.
     pub fn change(&mut self, attempt: usize, state: TaskState) -> bool {
         let task = &mut self.tasks[attempt];
         if task.state == state {
@@ -159,12 +159,12 @@ impl Device {
         true
     }
 
-    /// A new life: it remembers nothing, and nothing that moved moves on.
+    /// Reboots the device. It forgets everything, and all motion stops.
     pub fn reboot(&mut self) {
         *self = Self { boot: self.boot + 1, ..Self::new() };
     }
 
-    /// Grows with every change of a task: how far they are, all together.
+    /// Returns the revision of the device's state. It increases whenever a task changes.
     pub fn rev(&self) -> u8 {
         let steps = |task: &Task| match task.state {
             TaskState::Missing => 0,
@@ -175,7 +175,7 @@ impl Device {
         self.tasks.iter().map(steps).sum()
     }
 
-    /// The state of its tasks, as it reports them.
+    /// Returns the states of the tasks, as the device reports them.
     pub fn report(&self) -> [TaskState; ATTEMPTS] {
         self.tasks.map(|task| task.state)
     }

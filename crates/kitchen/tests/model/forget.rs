@@ -1,5 +1,5 @@
-//! What is wiped because nothing looks at it any more, so that states which differ in nothing else are one: without this the model would
-//! be too large to look at as a whole. Nothing here may hide a way to break a property; each line says why it can't.
+//! Clears data that no longer matters, so that equivalent states become equal. Otherwise, there would be too many states to check. Clearing
+//! data must never hide a violation. Each comment explains why it can't.
 
 use super::bus::{Cmd, Lease, Message, Op, Report};
 use super::controller::Controller;
@@ -9,30 +9,32 @@ use super::kitchen::Kitchen;
 use super::state::{ATTEMPTS, Span, State};
 
 impl State {
-    /// The first attempt is over, or was named, or the last one is open.
-    pub fn forget_what_is_decided(&mut self, guards: &Guards, bounds: &Bounds) {
+    /// Clears data that matters only while the outcome of the first attempt is undecided.
+    pub fn forget_decided_data(&mut self, guards: &Guards, bounds: &Bounds) {
         let first = self.kitchen.attempts[0];
         let is_over = first.is_some_and(|a| a.is_over());
         let leader = self.leader_mut();
-        // The last attempt is never judged: nobody asks what named it. The first one, once it is over, neither.
+        // The last attempt never becomes UNKNOWN, so it does not matter whether a lease has listed it. The same is true of the first
+        // attempt once it has ended.
         leader.named[ATTEMPTS - 1] = None;
         if is_over {
             leader.named[0] = None;
             (leader.judged, leader.overdue, leader.withheld) = ([None; 2], [None; 2], [false; 2]);
         }
-        // A proof counts from the naming, which is later than taking charge.
+        // The waiting time before a proof starts with the last lease that listed the attempt. This lease is later than the start of the
+        // tenure, so the start no longer matters.
         let is_named = leader.named[0].is_some();
         if is_over || is_named {
             self.kitchen.since = Span::MAX;
         }
-        // No attempt is opened, and no report taken, after the last one.
+        // Once the last attempt has been opened, no more attempts are opened and no more reports are recorded.
         for device in self.kitchen.devices.iter_mut().filter(|_| self.kitchen.attempts[ATTEMPTS - 1].is_some()) {
             (device.is_lost, device.rev) = (false, 0);
         }
         self.forget_former_leaders(guards, bounds);
     }
 
-    /// A former leader that no device would listen to any more.
+    /// Resets former leaders whose messages every device would refuse.
     fn forget_former_leaders(&mut self, guards: &Guards, bounds: &Bounds) {
         let (epoch, devices) = (self.kitchen.epoch, self.devices);
         let may_listen =
@@ -45,8 +47,8 @@ impl State {
         }
     }
 
-    /// Takes off the bus what its receiver would ignore from now on: states that differ in nothing else are the same.
-    pub fn forget_what_can_not_matter(&mut self, guards: &Guards, bounds: &Bounds) {
+    /// Removes messages that their receivers would ignore from now on.
+    pub fn forget_irrelevant_messages(&mut self, guards: &Guards, bounds: &Bounds) {
         let (devices, kitchen) = (self.devices, self.kitchen);
         self.bus.0.retain(|message| match message {
             Message::Cmd(cmd) => cmd.matters(&devices[usize::from(cmd.device)], guards),
@@ -58,7 +60,8 @@ impl State {
 
 impl Cmd {
     fn matters(&self, device: &Device, guards: &Guards) -> bool {
-        // One that will be refused stays: that this happens is looked at. What it teaches of epochs is heard elsewhere as well.
+        // Keep instructions for another boot, because a property requires that such instructions exist. Other instructions without effect
+        // can be removed: devices learn the epochs that they contain in other ways, too.
         let is_for_it = self.boot == device.boot || !guards.boot_check;
         let is_new = match (self.op, device.tasks[self.attempt].state) {
             (_, TaskState::Missing) | (Op::Cancel, TaskState::Waiting | TaskState::Running) => true,
@@ -79,7 +82,8 @@ impl Lease {
 }
 
 impl Report {
-    /// Of the last attempt only the start is looked at; what became of it need not be known.
+    /// Returns true if the report can still change the kitchen. Reports have no effect once the last attempt has been opened, because only
+    /// the start of that attempt matters.
     fn matters(&self, kitchen: &Kitchen) -> bool {
         let known = kitchen.devices[usize::from(self.device)];
         let is_news = self.boot > known.boot || (self.boot == known.boot && self.rev >= known.rev);

@@ -1,41 +1,42 @@
-//! What the model counts on: the guards of the protocol, each of which can be switched off, and how far the model looks.
-//! Switching one off is how the model itself is checked: the checker must then find what the guard prevents.
+//! The protocol's guards, each of which can be switched off, and the bounds of the search. Switching a guard off tests the model itself:
+//! the checker must then find the violation that the guard prevents.
 
 use super::state::Span;
 
-/// The guards against doing a thing twice. All on: the protocol as it is.
+/// Guards against performing a step twice. The real protocol has all of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Guards {
-    /// A device refuses a lower epoch than one it has seen (`Session::obey`, `take_lease`).
+    /// A device refuses messages whose epoch is lower than the highest it has seen (`Session::execute_instruction`, `apply_lease`).
     pub epoch_check: bool,
-    /// A device refuses what is meant for another of its lives (`Session::obey`, `take_lease`).
+    /// A device refuses instructions and leases for another boot (`Session::execute_instruction`, `apply_lease`).
     pub boot_check: bool,
-    /// A device starts only what a lease names (`Tasks::may_start`).
+    /// A device starts only tasks that a valid lease lists (`Tasks::may_start`).
     pub start_lease: bool,
-    /// A device counts a lease from when it sent the heartbeat that is answered, not from when the answer came (`Pulse::answered`).
+    /// A device measures the duration of a lease from when it sent the heartbeat, not from when the lease arrived (`Pulse::answered`).
     pub lease_from_sending: bool,
     /// A controller answers heartbeats only while its quorum lease holds (`serve::answer_beat`).
     pub quorum_lease: bool,
-    /// A controller remembers what it names (`lease::answer`), so that rules (c) and (d) can count on it.
+    /// A controller remembers which attempts its leases have listed (`lease::answer`). Proofs (c) and (d) in `Outcome` rely on this.
     pub names_remembered: bool,
-    /// A device that is being judged gets no lease (`Memory::withheld`).
+    /// A device that is considered lost receives no lease until it is live again (`Memory::withheld`).
     pub withheld: bool,
-    /// What is overdue is not named: the entry that decides about it counts from its own time (`lease::answer`).
+    /// Leases do not list overdue attempts (`lease::answer`), because the waiting time before the proof starts with the entry that marks
+    /// them as overdue.
     pub overdue_unnamed: bool,
-    /// A lost device's attempts stay UNKNOWN until there is proof (`Kitchen::doubt`).
+    /// Attempts on a lost device stay UNKNOWN until there is proof that they have ended (`Kitchen::doubt`).
     pub proof: bool,
-    /// What a former tenure opened counts as named until it was replaced (`Kitchen::doubt_attempts`).
+    /// Attempts from a former tenure are treated as if leases had listed them until the end of that tenure (`Kitchen::doubt_attempts`).
     pub former_names: bool,
-    /// The proof by time has its margin (`Kitchen::proof_by_time`).
+    /// The time after which an attempt is proven to have ended includes a margin (`Kitchen::proof_by_time`).
     pub margin: bool,
-    /// The proof by time counts `orphan_ms` for what was accepted with `after` (`Kitchen::proof_by_time`).
+    /// For tasks with `after`, this time also includes `orphan_ms` (`Kitchen::proof_by_time`).
     pub orphan: bool,
-    /// What is sent is committed and applied.
+    /// Instructions are sent only after they have been committed and applied.
     pub commit_first: bool,
 }
 
 impl Guards {
-    /// The protocol as it is.
+    /// The real protocol.
     pub const ALL: Self = Self {
         epoch_check: true,
         boot_check: true,
@@ -53,32 +54,33 @@ impl Guards {
     };
 }
 
-/// The spans of the protocol in small units of time, and how far the model looks.
+/// The protocol's time spans, in small units, and the limits of the search.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// `l_ms`: how long a lease lasts.
+    /// Duration of a lease: `l_ms`.
     pub lease: Span,
-    /// The watchdog of a task: `max_ms`.
+    /// Watchdog limit of a task: `max_ms`.
     pub max: Span,
-    /// The largest election timeout: how long a former leader may still believe in its quorum.
+    /// Maximum election timeout: how long a former leader can still believe that it has a quorum.
     pub margin: Span,
-    /// `orphan_ms`, where tasks are accepted with `after`; 0 where they are not.
+    /// `orphan_ms` for tasks with `after`; 0 if there are none.
     pub orphan: Span,
-    /// How many tenures there are.
+    /// Number of tenures.
     pub tenures: u8,
-    /// How often devices reboot, all together.
+    /// Number of reboots, over all devices.
     pub reboots: u8,
 }
 
 impl Bounds {
-    /// Rule (d): lease, watchdog, margin, and `orphan_ms` for what starts by itself, since the last lease that named it.
+    /// Returns the time after which an attempt is proven to have ended (proof d), measured from the last lease that listed it: lease +
+    /// watchdog + margin, plus `orphan_ms` for tasks with `after`.
     pub fn proof(&self, guards: &Guards) -> Span {
         let margin = if guards.margin { self.margin } else { 0 };
         let orphan = if guards.orphan { self.orphan } else { 0 };
         self.lease + self.max + margin + orphan
     }
 
-    /// How long a task may start after the heartbeat was sent whose answer names it.
+    /// Returns how long a lease allows a task to start, measured from the heartbeat that the lease answers.
     pub fn start(&self) -> Span {
         self.lease + self.orphan
     }

@@ -1,5 +1,5 @@
-//! What the log has decided, as `crates/kitchen/src/` decides it: who is in charge, the attempts at one step, and when they are over.
-//! Every replica that has applied the same entries has the same of it.
+//! The replicated decisions, as in `crates/kitchen/src/`: the node in charge, the attempts at one step, and the proofs that they have
+//! ended. Replicas that have applied the same entries have made the same decisions.
 
 use super::device::TaskState;
 use super::guards::{Bounds, Guards};
@@ -8,17 +8,16 @@ use super::state::{ATTEMPTS, BOTH, Span};
 /// The replicated state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Kitchen {
-    /// The present epoch.
+    /// Current epoch.
     pub epoch: u8,
-    /// For how long.
+    /// Age of the current epoch.
     pub since: Span,
-    /// The attempts, in their order.
+    /// Attempts, in the order in which they were opened.
     pub attempts: [Option<Attempt>; ATTEMPTS],
-    /// What is known of both devices.
     pub devices: [Known; 2],
 }
 
-/// What the kitchen knows of a device.
+/// The kitchen's record of a device.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Known {
     pub boot: u8,
@@ -27,16 +26,16 @@ pub struct Known {
     pub is_lost: bool,
 }
 
-/// One try at the step.
+/// One attempt at the step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Attempt {
     pub device: u8,
     pub boot: u8,
     pub epoch: u8,
     pub state: AttemptState,
-    /// How long until time proves it over, once it is UNKNOWN.
+    /// Time until the attempt is proven to have ended, if its state is UNKNOWN.
     pub proof_in: Span,
-    /// Its cancellation is in the outbox, in the place of its start.
+    /// True if the outbox contains the attempt's cancellation instead of its start.
     pub is_cancelled: bool,
 }
 
@@ -49,22 +48,22 @@ pub enum AttemptState {
     Over(Outcome),
 }
 
-/// By which proof an attempt is over.
+/// Proof that an attempt has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// (a) It was reported.
+    /// (a) The device reported success.
     Succeeded,
-    /// (a) It was reported.
+    /// (a) The device reported a failure.
     Failed,
-    /// (b) The device's word: cancelled, refused, expired.
+    /// (b) The device reported that the attempt was cancelled, refused or expired.
     NotStarted,
-    /// (b) A new boot.
+    /// (b) The device has rebooted.
     Rebooted,
-    /// (c) No lease ever named it.
+    /// (c) No lease ever listed the attempt.
     NeverNamed,
-    /// (d) Time.
+    /// (d) Enough time has passed.
     ByTime,
-    /// Without any proof: only where that guard is off.
+    /// No proof. Only possible without the guard `proof`.
     Guessed,
 }
 
@@ -73,12 +72,12 @@ impl Attempt {
         matches!(self.state, AttemptState::Over(_))
     }
 
-    /// Its start is in the outbox: it may be sent and named by a lease.
+    /// Returns true if the attempt's start is in the outbox. It can then be sent, and leases can list it.
     pub fn is_in_outbox(&self) -> bool {
         !self.is_cancelled && !matches!(self.state, AttemptState::Unknown | AttemptState::Over(_))
     }
 
-    /// `end_attempt`. What only an open attempt needs is wiped, so that equal states are equal.
+    /// `end_attempt`. Data that only an open attempt needs is cleared, so that equivalent situations have the same state.
     fn end(&mut self, outcome: Outcome) {
         let state = AttemptState::Over(outcome);
         *self = Self { device: self.device, boot: 0, epoch: 0, state, proof_in: 0, is_cancelled: false };
@@ -86,23 +85,23 @@ impl Attempt {
 }
 
 impl Kitchen {
-    /// Its first leader has been in charge for long.
+    /// Creates a kitchen whose first leader has been in charge for a long time.
     pub fn new() -> Self {
         Self { epoch: 1, since: Span::MAX, attempts: [None; ATTEMPTS], devices: [Known::default(); 2] }
     }
 
-    /// The node in charge: the two take turns, the first epoch is node 0's.
+    /// Returns the node in charge. The two take turns, and node 0 has the first epoch.
     pub fn node(&self) -> u8 {
         (self.epoch + 1) % 2
     }
 
-    /// `take_charge`: the entry's index is the epoch.
+    /// `take_charge`: begins the next epoch.
     pub fn take_charge(&mut self) {
         self.epoch += 1;
         self.since = 0;
     }
 
-    /// Time passes, as far as it is counted.
+    /// Advances time by one unit. Ages stop increasing once they no longer matter.
     pub fn tick(&mut self, guards: &Guards, bounds: &Bounds) {
         self.since = self.since.saturating_add(1);
         if self.since >= bounds.proof(guards) {
@@ -113,38 +112,38 @@ impl Kitchen {
         }
     }
 
-    /// What a node goes on by that does not know that it was replaced: the outbox, and no time.
-    pub fn as_seen_by_a_former_leader(mut self) -> Self {
+    /// Returns the view of a node that does not know that it has been replaced: the outbox, without ages.
+    pub fn as_seen_by_former_leader(mut self) -> Self {
         self.since = 0;
         self.attempts.iter_mut().flatten().for_each(|attempt| attempt.proof_in = 0);
         self
     }
 
-    /// Where the next attempt may be opened: only when all before it are over, and none was the last.
+    /// Returns the devices on which the next attempt may be opened. All earlier attempts must have ended without success.
     pub fn openings(&self) -> impl Iterator<Item = u8> + use<> {
         let open = |a: &Attempt| !a.is_over() || a.state == AttemptState::Over(Outcome::Succeeded);
         let is_wanted = self.attempts.iter().any(Option::is_none) && !self.attempts.iter().flatten().any(open);
-        // Both robots are alike: the first attempt is on the first, and half of the states need no look.
+        // Both robots are identical, so the first attempt is always on the first one. This halves the number of states.
         let is_first = self.attempts[0].is_none();
         let devices = self.devices;
         BOTH.into_iter().filter(move |d| is_wanted && !devices[usize::from(*d)].is_lost && !(is_first && *d == 1))
     }
 
-    /// `open_attempt`: its start is in the outbox, for the device's present life.
+    /// `open_attempt`: opens an attempt and puts its start into the outbox, for the device's current boot.
     pub fn open_attempt(&mut self, device: u8) {
         let (boot, epoch) = (self.devices[usize::from(device)].boot, self.epoch);
         let state = AttemptState::Planned;
-        let free = self.attempts.iter_mut().find(|a| a.is_none()).expect("the caller asked for an opening");
+        let free = self.attempts.iter_mut().find(|a| a.is_none()).expect("the caller has checked `openings`");
         *free = Some(Attempt { device, boot, epoch, state, proof_in: 0, is_cancelled: false });
     }
 
-    /// The attempts on a device that are not over.
+    /// Returns the attempts on a device that have not ended.
     pub fn open_on(&mut self, device: u8) -> impl Iterator<Item = (usize, &mut Attempt)> {
         let open = self.attempts.iter_mut().enumerate().filter_map(|(n, a)| Some((n, a.as_mut()?)));
         open.filter(move |(_, a)| a.device == device && !a.is_over())
     }
 
-    /// `record_report`: a lower revision is ignored, a new boot ends what the former life did.
+    /// `record_report`: lower revisions are ignored, and a new boot ends all attempts from the previous boot.
     pub fn record_report(&mut self, device: u8, boot: u8, rev: u8, tasks: &[TaskState; ATTEMPTS]) {
         let known = &mut self.devices[usize::from(device)];
         let is_news = boot > known.boot || rev > known.rev || (rev == known.rev && known.is_lost);
@@ -162,7 +161,7 @@ impl Kitchen {
         }
     }
 
-    /// `device_lost` and `device_stuck`: every attempt on it is UNKNOWN, except what no lease can have named.
+    /// `device_lost` and `device_stuck`: every attempt on the device becomes UNKNOWN, except those that no lease can have listed.
     pub fn doubt_attempts(&mut self, device: u8, named: [Option<Span>; ATTEMPTS], guards: &Guards, bounds: &Bounds) {
         let (epoch, since) = (self.epoch, self.since);
         self.devices[usize::from(device)].is_lost = true;
@@ -179,7 +178,7 @@ impl Kitchen {
         }
     }
 
-    /// `proven_by_time`, where its time has come.
+    /// `proven_by_time`: ends an attempt once enough time has passed to prove that it is no longer running.
     pub fn prove(&mut self) {
         let due = |a: &&mut Attempt| a.state == AttemptState::Unknown && a.proof_in == 0;
         if let Some(attempt) = self.attempts.iter_mut().flatten().find(due) {

@@ -1,10 +1,11 @@
-//! A small model of dispatch, epochs, leases, proof and reassignment, checked in every state that it can reach.
+//! A small model of dispatch, epochs, leases, proofs and reassignment. The tests check every reachable state.
 //!
-//! Two controllers take turns in charge by one log; two robots; one step of one pizza; a bus that loses, doubles, delays and reorders
-//! without bound; a pause anywhere. Names are those of the code that it mirrors: crates/controller/src/leader/{lease,dispatch,serve,monitor}.rs,
-//! crates/kitchen/src/{lives,opening,merge}.rs, crates/device/src/session/.
+//! It consists of two controllers that are in charge alternately, the log that they share, two robots, and one step of one pizza. The bus
+//! loses, duplicates, delays and reorders messages without limit, and a controller can pause anywhere. Names in the model match those in
+//! the code that it mirrors: crates/controller/src/leader/{lease,dispatch,serve,monitor}.rs,
+//! crates/kitchen/src/{devices/liveness,work/doubt,work/merge,work/opening}.rs and crates/device/src/session/.
 //!
-//! What it assumes about time, and what it leaves out, is in docs/MODEL.md. It never runs the code itself.
+//! docs/develop/testing.md lists its assumptions about time and its omissions. The model does not run the real code.
 
 mod actions;
 mod bus;

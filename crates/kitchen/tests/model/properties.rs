@@ -1,4 +1,4 @@
-//! What must always hold, and what must be possible: a model in which nothing happens proves nothing.
+//! Properties that must always hold, and events that must be possible, because a model in which nothing happens proves nothing.
 
 use stateright::Property;
 
@@ -9,19 +9,19 @@ use super::kitchen::{AttemptState, Outcome};
 use super::state::State;
 
 pub const ONCE: &str = "no two devices perform the same attempt, and none performs it twice";
-pub const ALONE: &str = "no two attempts of a step run at the same time";
-pub const OVER: &str = "what is proven over does not run";
-pub const FENCED: &str = "nothing starts under a lower epoch than one that its device has seen";
-pub const LEASED: &str = "nothing starts without a valid lease that names it";
+pub const ALONE: &str = "no two attempts at a step run at the same time";
+pub const OVER: &str = "an attempt that is proven to have ended is not running";
+pub const FENCED: &str = "no task starts under a lower epoch than its device has seen";
+pub const LEASED: &str = "no task starts unless a valid lease lists it";
 
-pub const REASSIGNED: &str = "the other robot does the step";
-pub const BY_TIME: &str = "an attempt is over by time, and the next one runs";
-pub const NEVER_NAMED: &str = "an attempt was never named, and the next one runs";
+pub const REASSIGNED: &str = "the other robot performs the step";
+pub const BY_TIME: &str = "an attempt is proven to have ended because enough time has passed, and the next one runs";
+pub const NEVER_NAMED: &str = "an attempt is proven to have ended because no lease listed it, and the next one runs";
 pub const STALE: &str = "a stale instruction is refused";
-pub const FORMER: &str = "a task runs that a former leader named, while another node is in charge";
-pub const FORMER_LIFE: &str = "an instruction is on its way to a former life";
+pub const FORMER: &str = "a task that a former leader's lease listed runs while another node is in charge";
+pub const EARLIER_BOOT: &str = "an instruction for an earlier boot can still arrive";
 
-/// All of them.
+/// Returns all properties.
 pub fn all() -> Vec<Property<Protocol>> {
     vec![
         Property::always(ONCE, |_, s: &State| s.record.starts.iter().all(|starts| *starts <= 1)),
@@ -36,11 +36,11 @@ pub fn all() -> Vec<Property<Protocol>> {
         Property::sometimes(FORMER, |_, s: &State| {
             s.kitchen.epoch > 1 && s.devices.iter().any(|d| d.fence == 1) && running(s).count() > 0
         }),
-        Property::sometimes(FORMER_LIFE, |_, s: &State| is_for_a_former_life(s)),
+        Property::sometimes(EARLIER_BOOT, |_, s: &State| has_instruction_for_earlier_boot(s)),
     ]
 }
 
-/// The attempts that physically run, by number.
+/// Returns the numbers of the attempts that are physically running.
 fn running(state: &State) -> impl Iterator<Item = usize> {
     let of = |(n, task): (usize, &super::device::Task)| (task.state == TaskState::Running).then_some(n);
     state.devices.iter().flat_map(move |device| device.tasks.iter().enumerate().filter_map(of))
@@ -51,12 +51,13 @@ fn is_reassigned(state: &State) -> bool {
     is_on_another && running(state).any(|n| n == 1)
 }
 
-/// The first attempt ended so, and the second one runs.
+/// Returns true if the first attempt ended with this outcome and the second one is running.
 fn follows(state: &State, outcome: Outcome) -> bool {
     state.kitchen.attempts[0].is_some_and(|a| a.state == AttemptState::Over(outcome)) && running(state).any(|n| n == 1)
 }
 
-/// What a former leader said reaches a device that has seen the next one, and changes nothing there.
+/// Returns true if the bus contains an instruction from a former leader that its device would refuse, because the device has seen a higher
+/// epoch.
 fn refuses_stale(protocol: &Protocol, state: &State) -> bool {
     state.bus.iter().any(|message| match message {
         Message::Cmd(cmd) => {
@@ -68,7 +69,7 @@ fn refuses_stale(protocol: &Protocol, state: &State) -> bool {
     })
 }
 
-fn is_for_a_former_life(state: &State) -> bool {
+fn has_instruction_for_earlier_boot(state: &State) -> bool {
     state.bus.iter().any(|message| match message {
         Message::Cmd(cmd) => cmd.boot < state.devices[usize::from(cmd.device)].boot,
         Message::Lease(_) | Message::Report(_) => false,

@@ -1,4 +1,4 @@
-//! What each action does to the state.
+//! Effects of each action on the state.
 
 use super::actions::{Action, Protocol};
 use super::bus::{Cmd, Message};
@@ -14,7 +14,7 @@ impl Protocol {
             Action::Open { device } => state.kitchen.open_attempt(device),
             Action::OpenAlone { node, device } => {
                 let view = state.controllers[usize::from(node)].view.as_mut();
-                view.expect("only one that was replaced acts alone").open_attempt(device);
+                view.expect("a controller that acts alone has its own view").open_attempt(device);
             }
             Action::RequestCancel { attempt } => {
                 state.kitchen.attempts[attempt].as_mut().expect("it is in the outbox").is_cancelled = true;
@@ -30,7 +30,7 @@ impl Protocol {
             }
             Action::JudgeDevice { device } => {
                 let judged = state.leader_mut().judged[usize::from(device)].take();
-                let named = judged.expect("it was judged before");
+                let named = judged.expect("`JudgeDevice` has been proposed");
                 state.kitchen.doubt_attempts(device, named, guards, bounds);
             }
             Action::ProposeDeadlines { device } => {
@@ -77,7 +77,8 @@ impl Protocol {
         state.leader_mut().take_charge(epoch);
     }
 
-    /// Nobody says what leases named: everything may have been named until the entry's time.
+    /// Applies `DeadlinesDue`. The entry does not say which attempts leases have listed. Any attempt may therefore have been listed until
+    /// the time of the entry.
     fn deadlines_due(&self, state: &mut State, device: u8) {
         let at = state.leader_mut().overdue[usize::from(device)].take();
         state.kitchen.doubt_attempts(device, [at; ATTEMPTS], &self.guards, &self.bounds);

@@ -1,4 +1,4 @@
-//! The server's side: what is shown to those who connect, and what they must show.
+//! Server-side TLS: presents the server's certificate, and verifies client certificates where they are required.
 
 use std::fmt;
 use std::io;
@@ -13,10 +13,10 @@ use tokio_rustls::server::TlsStream;
 
 use super::{Error, Identity, provider, roots};
 
-/// What the API and replicas speak inside.
+/// ALPN protocol of the API and of connections between replicas.
 const HTTP: &[&[u8]] = &[b"http/1.1"];
 
-/// Makes a TLS connection of a TCP one. Clones share its session memory.
+/// Accepts TLS connections over TCP. Clones share the session cache.
 #[derive(Clone)]
 pub struct Acceptor(TlsAcceptor);
 
@@ -27,28 +27,28 @@ impl fmt::Debug for Acceptor {
 }
 
 impl Acceptor {
-    /// For everybody: who they are is told by their token.
+    /// Creates an acceptor for the API. Clients need no certificate, because they authenticate with tokens.
     pub fn open(identity: Arc<Identity>) -> Self {
         let builder = ServerConfig::builder_with_provider(provider());
-        let builder = builder.with_safe_default_protocol_versions().expect("ring speaks TLS 1.2 and 1.3");
+        let builder = builder.with_safe_default_protocol_versions().expect("ring supports TLS 1.2 and 1.3");
         Self::of(builder.with_no_client_auth().with_cert_resolver(identity), HTTP)
     }
 
-    /// For devices and controllers at a broker: who they are is told by their key. No protocol is agreed on, as mosquitto agrees on none:
-    /// a device that names one must not be turned away.
+    /// Creates an acceptor for a broker. Clients need no certificate, because devices and controllers authenticate with a key. ALPN is off,
+    /// as in mosquitto, because a device that offers an unknown protocol would otherwise be rejected.
     pub fn for_mqtt(identity: Arc<Identity>) -> Self {
         let builder = ServerConfig::builder_with_provider(provider());
-        let builder = builder.with_safe_default_protocol_versions().expect("ring speaks TLS 1.2 and 1.3");
+        let builder = builder.with_safe_default_protocol_versions().expect("ring supports TLS 1.2 and 1.3");
         Self::of(builder.with_no_client_auth().with_cert_resolver(identity), &[])
     }
 
-    /// For replicas alone: who shows no certificate of this authority gets no connection.
+    /// Creates an acceptor for connections between replicas. It rejects clients without a certificate from this CA.
     pub fn for_peers(authority: &Path, identity: Arc<Identity>) -> Result<Self, Error> {
         let verifier = WebPkiClientVerifier::builder_with_provider(roots(authority)?, provider()).build();
-        let form = |why: String| Error::Form { path: authority.to_owned(), what: "authority", why };
+        let form = |why: String| Error::Form { path: authority.to_owned(), what: "CA certificate", why };
         let verifier = verifier.map_err(|why| form(why.to_string()))?;
         let builder = ServerConfig::builder_with_provider(provider());
-        let builder = builder.with_protocol_versions(&[&rustls::version::TLS13]).expect("ring speaks TLS 1.3");
+        let builder = builder.with_protocol_versions(&[&rustls::version::TLS13]).expect("ring supports TLS 1.3");
         Ok(Self::of(builder.with_client_cert_verifier(verifier).with_cert_resolver(identity), HTTP))
     }
 
@@ -57,7 +57,7 @@ impl Acceptor {
         Self(TlsAcceptor::from(Arc::new(config)))
     }
 
-    /// Shakes hands.
+    /// Performs the TLS handshake.
     pub async fn accept(&self, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
         self.0.accept(stream).await
     }

@@ -1,7 +1,7 @@
-//! A kitchen's own authorities: makes them, signs certificates with them, and reads what a certificate says.
+//! Creates a kitchen's own certificate authorities (CAs), and issues and reads certificates.
 //!
-//! The authorities' keys belong on no node: who has one can be a replica. Keys are written for their owner alone (0600), and each file is written beside
-//! its place and then moved there, so that nobody reads half of one.
+//! Keep the CAs' private keys away from the nodes, because anyone who has one can impersonate a replica. Private keys are readable only by
+//! their owner (0600). Each file is written under a temporary name and then renamed, so that no process reads an incomplete file.
 
 use std::path::Path;
 
@@ -16,23 +16,23 @@ use crate::files;
 
 use super::Error;
 
-/// How long an authority is valid, in days.
+/// Validity of a CA certificate, in days.
 pub const AUTHORITY_DAYS: i64 = 3_650;
-/// How long a certificate is valid, in days: the longest that all browsers take.
+/// Validity of other certificates, in days: the longest that all browsers accept.
 pub const CERTIFICATE_DAYS: i64 = 825;
-/// Clocks differ: valid from so long before now.
-const EARLIER: Duration = Duration::hours(1);
+/// New certificates are backdated by this time, so that machines whose clocks are behind accept them immediately.
+const BACKDATED_BY: Duration = Duration::hours(1);
 
-/// Who signs.
+/// A certificate authority.
 pub struct Authority {
     certificate: String,
     issuer: Issuer<'static, KeyPair>,
 }
 
 impl Authority {
-    /// The one in these files; a new one of this name, if there is none.
+    /// Loads the CA from these files, or creates a new one with this name if the certificate does not exist.
     pub fn open(certificate: &Path, key: &Path, name: &str) -> Result<Self, Error> {
-        if certificate.exists() { Self::load(certificate, key) } else { Self::found(certificate, key, name) }
+        if certificate.exists() { Self::load(certificate, key) } else { Self::create(certificate, key, name) }
     }
 
     fn load(certificate: &Path, key: &Path) -> Result<Self, Error> {
@@ -42,12 +42,12 @@ impl Authority {
             |path: &Path, what, why: rcgen::Error| Error::Form { path: path.to_owned(), what, why: why.to_string() };
         let pair = KeyPair::from_pem(&text(key)?).map_err(|why| form(key, "private key", why))?;
         let certificate_text = text(certificate)?;
-        let issuer =
-            Issuer::from_ca_cert_pem(&certificate_text, pair).map_err(|why| form(certificate, "authority", why))?;
+        let issuer = Issuer::from_ca_cert_pem(&certificate_text, pair)
+            .map_err(|why| form(certificate, "CA certificate", why))?;
         Ok(Self { certificate: certificate_text, issuer })
     }
 
-    fn found(certificate: &Path, key: &Path, name: &str) -> Result<Self, Error> {
+    fn create(certificate: &Path, key: &Path, name: &str) -> Result<Self, Error> {
         let pair = KeyPair::generate().map_err(make)?;
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, name);
@@ -60,22 +60,23 @@ impl Authority {
         Ok(Self { certificate: text, issuer: Issuer::new(params, pair) })
     }
 
-    /// Its own certificate: what others trust.
+    /// Returns the CA certificate in PEM format.
     pub fn certificate(&self) -> &str {
         &self.certificate
     }
 
-    /// Signs a new key for somebody with these names and addresses, and writes both files.
-    pub fn issue(&self, whom: &str, names: &[String], certificate: &Path, key: &Path) -> Result<(), Error> {
+    /// Creates a key and a certificate for these names and addresses, and writes both files.
+    pub fn issue(&self, owner: &str, names: &[String], certificate: &Path, key: &Path) -> Result<(), Error> {
         let pair = KeyPair::generate().map_err(make)?;
         let mut params = CertificateParams::new(names).map_err(make)?;
-        params.distinguished_name.push(DnType::CommonName, whom);
+        params.distinguished_name.push(DnType::CommonName, owner);
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
         valid_for(&mut params, CERTIFICATE_DAYS);
         let signed = params.signed_by(&pair, &self.issuer).map_err(make)?;
-        // The key first: a process that looks between the two sees that they differ, and keeps what it has.
+        // Write the key first. A process that reads the files before the certificate has been written sees that they don't match, and keeps
+        // using its old certificate.
         write_secret(key, &pair.serialize_pem())?;
         write(certificate, &signed.pem())
     }
@@ -83,7 +84,7 @@ impl Authority {
 
 fn valid_for(params: &mut CertificateParams, days: i64) {
     let now = OffsetDateTime::now_utc();
-    params.not_before = now - EARLIER;
+    params.not_before = now - BACKDATED_BY;
     params.not_after = now + Duration::days(days);
 }
 
@@ -91,12 +92,12 @@ fn make(why: rcgen::Error) -> Error {
     Error::Make(why.to_string())
 }
 
-/// A file that everybody may read.
+/// Writes a file that everyone can read.
 pub fn write(path: &Path, text: &str) -> Result<(), Error> {
     write_with_mode(path, text, files::PUBLIC)
 }
 
-/// A file that its owner alone may read.
+/// Writes a file that only its owner can read.
 pub fn write_secret(path: &Path, text: &str) -> Result<(), Error> {
     write_with_mode(path, text, files::PRIVATE)
 }
@@ -105,28 +106,28 @@ fn write_with_mode(path: &Path, text: &str, mode: u32) -> Result<(), Error> {
     files::replace(path, text, mode).map_err(|source| Error::Write { path: path.to_owned(), source })
 }
 
-/// What a certificate says.
+/// Main fields of a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Summary {
-    /// Whose it is.
+    /// Name of the owner.
     pub subject: String,
-    /// Who signed it.
+    /// Name of the CA that signed the certificate.
     pub issuer: String,
-    /// Names and addresses that it is good for.
+    /// Names and addresses for which the certificate is valid.
     pub names: Vec<String>,
-    /// Until when, in seconds since 1970.
+    /// Expiry time, in seconds since 1970.
     pub expires_s: i64,
 }
 
 impl Summary {
-    /// Reads the first certificate of a file.
+    /// Reads the first certificate in a file.
     pub fn read(path: &Path) -> Result<Self, Error> {
         let certificates = super::certificates(path)?;
         let form = |why: String| Error::Form { path: path.to_owned(), what: "certificate", why };
         Self::of(&certificates[0]).map_err(form)
     }
 
-    /// Reads a certificate.
+    /// Parses a certificate.
     pub fn of(certificate: &CertificateDer<'_>) -> Result<Self, String> {
         let (_, parsed) = X509Certificate::from_der(certificate).map_err(|why| why.to_string())?;
         let extension = parsed.subject_alternative_name().map_err(|why| why.to_string())?;
@@ -139,7 +140,7 @@ impl Summary {
         })
     }
 
-    /// How many whole days are left; negative when it is over.
+    /// Returns the number of whole days until the certificate expires; negative if it has expired.
     pub fn days_left(&self) -> i64 {
         (self.expires_s - OffsetDateTime::now_utc().unix_timestamp()).div_euclid(86_400)
     }
@@ -152,7 +153,7 @@ fn name(name: &GeneralName<'_>) -> Option<String> {
             Ok(v4) => Some(std::net::Ipv4Addr::from(v4).to_string()),
             Err(_) => <[u8; 16]>::try_from(*bytes).ok().map(|v6| std::net::Ipv6Addr::from(v6).to_string()),
         },
-        // Ours have none of the others.
+        // Our certificates contain no other kinds of names.
         _ => None,
     }
 }

@@ -1,4 +1,4 @@
-//! A certificate and its key, shown to the other side of every new connection; read again when the files change.
+//! A certificate with its private key, presented on every new connection and reloaded when its files change.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -16,25 +16,25 @@ use tokio_util::sync::CancellationToken;
 use super::authority::Summary;
 use super::{Error, certificates, read};
 
-/// Between two looks at the files.
-const LOOK: Duration = Duration::from_secs(2);
+/// Interval at which the files are checked.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// A certificate and its key.
+/// A certificate with its private key.
 pub struct Identity {
     cert: PathBuf,
     key: PathBuf,
-    shown: RwLock<Shown>,
+    loaded: RwLock<Loaded>,
 }
 
-struct Shown {
+struct Loaded {
     certified: Arc<CertifiedKey>,
-    seen: Stamp,
+    seen: ModifiedTimes,
 }
 
-/// When both files were written last: they are read again when this changes.
-type Stamp = [Option<SystemTime>; 2];
+/// Modification times of both files. If either changes, the files are read again.
+type ModifiedTimes = [Option<SystemTime>; 2];
 
-/// Without the key.
+/// Omits the key, so that it never appears in logs.
 impl fmt::Debug for Identity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Identity({})", self.cert.display())
@@ -42,37 +42,37 @@ impl fmt::Debug for Identity {
 }
 
 impl Identity {
-    /// Reads both files.
+    /// Loads the certificate and the key.
     pub fn load(cert: &Path, key: &Path) -> Result<Arc<Self>, Error> {
-        let seen = stamp(cert, key);
-        let shown = RwLock::new(Shown { certified: certified(cert, key)?, seen });
-        Ok(Arc::new(Self { cert: cert.to_owned(), key: key.to_owned(), shown }))
+        let seen = modified_times(cert, key);
+        let loaded = RwLock::new(Loaded { certified: certified(cert, key)?, seen });
+        Ok(Arc::new(Self { cert: cert.to_owned(), key: key.to_owned(), loaded }))
     }
 
-    /// Takes up what is in the files, if they were written since. True if so. What does not fit together (they may be half written) is an error, and the
-    /// old certificate stays; it is tried again at the next look.
+    /// Reloads the files if they have changed, and returns true if they were reloaded. If the certificate and the key don't match, returns
+    /// an error and keeps the old certificate. This happens if only one of the files has been written so far, so the next call tries again.
     pub fn refresh(&self) -> Result<bool, Error> {
-        let seen = stamp(&self.cert, &self.key);
-        if seen == self.shown.read().expect("nothing panics while it holds this lock").seen {
+        let seen = modified_times(&self.cert, &self.key);
+        if seen == self.loaded.read().expect("no thread panics while holding this lock").seen {
             return Ok(false);
         }
         let certified = certified(&self.cert, &self.key)?;
-        *self.shown.write().expect("nothing panics while it holds this lock") = Shown { certified, seen };
+        *self.loaded.write().expect("no thread panics while holding this lock") = Loaded { certified, seen };
         Ok(true)
     }
 
-    /// Until when it is valid, in seconds since 1970.
+    /// Returns the expiry time of the certificate, in seconds since 1970.
     pub fn expires_s(&self) -> Option<i64> {
         Summary::of(self.certified().cert.first()?).ok().map(|summary| summary.expires_s)
     }
 
-    /// Where the certificate is.
+    /// Returns the path of the certificate.
     pub fn path(&self) -> &Path {
         &self.cert
     }
 
     fn certified(&self) -> Arc<CertifiedKey> {
-        self.shown.read().expect("nothing panics while it holds this lock").certified.clone()
+        self.loaded.read().expect("no thread panics while holding this lock").certified.clone()
     }
 }
 
@@ -92,32 +92,34 @@ impl ResolvesClientCert for Identity {
     }
 }
 
-/// Looks at the files from time to time until `stop`, and tells monitoring until when the certificates are valid.
+/// Checks the files regularly until `stop` is cancelled, and exports the expiry times as metrics.
 pub async fn follow(identities: Vec<Arc<Identity>>, stop: CancellationToken) {
     loop {
         for identity in &identities {
-            look(identity);
+            check(identity);
         }
         tokio::select! {
             () = stop.cancelled() => return,
-            () = tokio::time::sleep(LOOK) => {}
+            () = tokio::time::sleep(CHECK_INTERVAL) => {}
         }
     }
 }
 
-fn look(identity: &Identity) {
+fn check(identity: &Identity) {
     let path = identity.path().display().to_string();
     match identity.refresh() {
-        Ok(true) => tracing::info!(path, "The certificate in {path} was renewed: new connections meet it"),
+        Ok(true) => tracing::info!(path, "Loaded the renewed certificate from {path}. New connections will use it"),
         Ok(false) => {}
-        Err(error) => tracing::warn!(path, %error, "A renewed certificate is not taken up yet: {error}"),
+        Err(error) => {
+            tracing::warn!(path, %error, "Could not load the renewed certificate, so the old one stays in use: {error}")
+        }
     }
     if let Some(expires_s) = identity.expires_s() {
         metrics::gauge!("brigade_certificate_expiry_timestamp_seconds", "path" => path).set(expires_s as f64);
     }
 }
 
-fn stamp(cert: &Path, key: &Path) -> Stamp {
+fn modified_times(cert: &Path, key: &Path) -> ModifiedTimes {
     [cert, key].map(|path| std::fs::metadata(path).and_then(|file| file.modified()).ok())
 }
 

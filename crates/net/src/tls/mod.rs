@@ -1,8 +1,9 @@
-//! TLS for the API, the page, MQTT and the line between replicas: which authority is trusted, and which certificate is shown.
+//! TLS for the API, the web page, MQTT and the connections between replicas.
 //!
-//! A kitchen has two authorities of its own. One signs what people, devices and the backend meet (`ca.pem`); the other one signs replicas alone
-//! (`peers-ca.pem`), so that whatever shows a certificate of it is a replica. `brigade certs` makes all of them (`authority`). A certificate that
-//! was renewed is taken up while the process runs (`identity`); another authority by a restart, one node after the other.
+//! A kitchen has two certificate authorities (CAs). One (`ca.pem`) signs the certificates that nodes present to people, devices and the
+//! backend. The other (`peers-ca.pem`) signs only certificates for connections between replicas, so any certificate that it has signed
+//! identifies a replica. `brigade certs` creates all of them (`authority`). Renewed certificates are loaded without a restart
+//! (`identity`). After replacing a CA, restart the nodes one by one.
 
 #[cfg(feature = "server")]
 mod acceptor;
@@ -31,62 +32,51 @@ pub use identity::{Identity, follow};
 #[cfg(feature = "server")]
 pub use node::Node;
 
-/// The files of one node, in its folder.
+/// File name of the CA certificate for the API and the broker. This file and the following ones are in each node's directory.
 pub const CA: &str = "ca.pem";
-/// What its API and its broker show.
+/// Certificate of the node's API and broker.
 pub const NODE: &str = "node.pem";
-/// The key to it.
+/// Private key for `node.pem`.
 pub const NODE_KEY: &str = "node.key";
-/// Who signs replicas.
+/// CA certificate for connections between replicas.
 pub const PEERS_CA: &str = "peers-ca.pem";
-/// What it shows to other replicas.
+/// Certificate that the node presents to other replicas.
 pub const PEER: &str = "peer.pem";
-/// The key to it.
+/// Private key for `peer.pem`.
 pub const PEER_KEY: &str = "peer.key";
 
-/// Why a certificate can't be used.
+/// Reason why a certificate can't be used or created.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file can't be read.
-    #[error("{} can't be read: {source}; `brigade certs issue` makes it", path.display())]
-    File {
-        /// Which one.
-        path: PathBuf,
-        /// Why.
-        source: std::io::Error,
-    },
-    /// A file has something else in it.
-    #[error("{} is no {what} in PEM form: {why}", path.display())]
+    #[error("{} can't be read: {source}; `brigade certs issue` creates it", path.display())]
+    File { path: PathBuf, source: std::io::Error },
+    /// A file does not contain the expected PEM data.
+    #[error("{} is not a {what} in PEM format: {why}", path.display())]
     Form {
-        /// Which one.
         path: PathBuf,
-        /// What it should have been.
+        /// Expected content.
         what: &'static str,
-        /// What is wrong.
+        /// Description of the error.
         why: String,
     },
-    /// Certificate and key do not belong together, or are of a kind that is not used.
+    /// The certificate and the key don't match, or have an unsupported type.
     #[error("{} and its key can't be used together: {why}", path.display())]
     Pair {
-        /// The certificate.
+        /// Path of the certificate.
         path: PathBuf,
-        /// What is wrong.
+        /// Description of the error.
         why: String,
     },
-    /// A certificate can't be made.
-    #[error("a certificate can't be made: {0}")]
+    /// A certificate can't be created.
+    #[error("a certificate can't be created: {0}")]
     Make(String),
     /// A file can't be written.
     #[error("{} can't be written: {source}", path.display())]
-    Write {
-        /// Which one.
-        path: PathBuf,
-        /// Why.
-        source: std::io::Error,
-    },
+    Write { path: PathBuf, source: std::io::Error },
 }
 
-/// The cryptography that is used everywhere: ring's.
+/// Returns the cryptography provider for all connections: ring.
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
@@ -95,20 +85,21 @@ fn read(path: &Path) -> Result<Vec<u8>, Error> {
     std::fs::read(path).map_err(|source| Error::File { path: path.to_owned(), source })
 }
 
-/// The certificates of a file, at least one.
+/// Reads all certificates in a file. Fails if there are none.
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
     let form = |why: String| Error::Form { path: path.to_owned(), what: "certificate", why };
     let text = read(path)?;
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
     let found = found.map_err(|why| form(why.to_string()))?;
-    if found.is_empty() { Err(form("it holds none".to_owned())) } else { Ok(found) }
+    if found.is_empty() { Err(form("the file contains no certificates".to_owned())) } else { Ok(found) }
 }
 
-/// The authorities of a file.
+/// Reads a file of CA certificates into a trust store.
 fn roots(path: &Path) -> Result<Arc<rustls::RootCertStore>, Error> {
     let mut roots = rustls::RootCertStore::empty();
     for certificate in certificates(path)? {
-        let form = |why: rustls::Error| Error::Form { path: path.to_owned(), what: "authority", why: why.to_string() };
+        let form =
+            |why: rustls::Error| Error::Form { path: path.to_owned(), what: "CA certificate", why: why.to_string() };
         roots.add(certificate).map_err(form)?;
     }
     Ok(Arc::new(roots))

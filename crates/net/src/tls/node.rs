@@ -1,29 +1,29 @@
-//! The certificates of one node, as `brigade certs issue` writes them.
+//! The certificates of one node, as written by `brigade certs issue`.
 
 use std::path::Path;
 use std::sync::Arc;
 
 use super::{Acceptor, CA, Dialer, Error, Identity, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA};
 
-/// All that one node shows and trusts.
+/// The certificates of one node, and the connections that use them.
 #[derive(Clone, Debug)]
 pub struct Node {
-    /// What clients and devices meet.
+    /// Certificate for clients and devices.
     pub public: Arc<Identity>,
-    /// What other replicas meet.
+    /// Certificate for other replicas.
     pub peer: Arc<Identity>,
-    /// How the API of another replica, or a broker, is reached.
+    /// Dialer for brokers and for the APIs of other replicas.
     pub dialer: Dialer,
-    /// How another replica is reached: both sides show who they are.
+    /// Dialer for connections to other replicas, with certificates on both sides.
     pub peers: Dialer,
-    /// For the API and the page.
+    /// Acceptor for the API and the web page.
     pub acceptor: Acceptor,
-    /// For other replicas: who shows nothing of their authority gets no connection.
+    /// Acceptor for connections from other replicas. It rejects clients without a certificate from the replicas' CA.
     pub peers_acceptor: Acceptor,
 }
 
 impl Node {
-    /// Reads a node's folder, as `brigade certs issue` writes it.
+    /// Loads the certificates from a node's directory.
     pub fn load(dir: &Path) -> Result<Self, Error> {
         let public = Identity::load(&dir.join(NODE), &dir.join(NODE_KEY))?;
         let peer = Identity::load(&dir.join(PEER), &dir.join(PEER_KEY))?;

@@ -26,18 +26,18 @@ impl Site {
 }
 
 #[test]
-fn a_certificate_says_whose_it_is_and_until_when() {
+fn summary_shows_owner_issuer_names_and_expiry() {
     let site = Site::new();
     site.issue("cert");
     let summary = Summary::read(&site.path("cert.pem")).unwrap();
     assert_eq!((summary.subject.as_str(), summary.issuer.as_str()), ("CN=somebody", "CN=test"));
     assert_eq!(summary.names, ["localhost", "127.0.0.1", "fd00::1"]);
-    // Whole days: by now one may have begun.
+    // `days_left` rounds down to whole days, so the result may already be one day less.
     assert!((CERTIFICATE_DAYS - 1..=CERTIFICATE_DAYS).contains(&summary.days_left()));
 }
 
 #[test]
-fn keys_are_for_their_owner_alone() {
+fn private_keys_are_readable_only_by_owner() {
     let site = Site::new();
     site.issue("cert");
     let mode = |name: &str| std::fs::metadata(site.path(name)).unwrap().permissions().mode() & 0o777;
@@ -45,7 +45,7 @@ fn keys_are_for_their_owner_alone() {
 }
 
 #[test]
-fn an_authority_is_founded_once_and_signs_on() {
+fn opening_authority_reuses_existing_ca() {
     let site = Site::new();
     let again = Authority::open(&site.path("ca.pem"), &site.path("ca.key"), "another name").unwrap();
     assert_eq!(again.certificate(), site.authority.certificate());
@@ -54,7 +54,7 @@ fn an_authority_is_founded_once_and_signs_on() {
 }
 
 #[test]
-fn a_renewed_pair_is_taken_up_and_half_a_pair_is_not() {
+fn refresh_loads_renewed_certificate_only_with_matching_key() {
     let site = Site::new();
     site.issue("cert");
     let identity = Identity::load(&site.path("cert.pem"), &site.path("key")).unwrap();
@@ -71,20 +71,20 @@ fn a_renewed_pair_is_taken_up_and_half_a_pair_is_not() {
 }
 
 #[test]
-fn what_is_missing_or_of_another_form_is_named() {
+fn load_error_contains_path_of_missing_or_malformed_file() {
     let site = Site::new();
     let missing = Node::load(site.dir.path()).unwrap_err().to_string();
     assert!(missing.contains("node.pem") && missing.contains("brigade certs issue"), "{missing}");
     std::fs::write(site.path("node.pem"), "no certificate").unwrap();
     let form = Identity::load(&site.path("node.pem"), &site.path("ca.key")).unwrap_err().to_string();
-    assert!(form.contains("node.pem is no certificate"), "{form}");
+    assert!(form.contains("node.pem is not a certificate"), "{form}");
     let foreign = Identity::load(&site.path("ca.pem"), &site.path("node.pem")).unwrap_err().to_string();
-    assert!(foreign.contains("node.pem is no private key"), "{foreign}");
+    assert!(foreign.contains("node.pem is not a private key"), "{foreign}");
     assert!(!format!("{:?}", Dialer::trusting(&site.path("node.pem")).unwrap_err()).is_empty());
 }
 
 #[test]
-fn an_address_gets_its_scheme_from_who_dials() {
+fn dialer_url_adds_scheme_only_if_missing() {
     assert_eq!(Dialer::plain().url("10.0.0.1:7400"), "http://10.0.0.1:7400");
     assert_eq!(Dialer::public().url("10.0.0.1:7400/"), "https://10.0.0.1:7400");
     assert_eq!(Dialer::public().url("http://10.0.0.1:7400"), "http://10.0.0.1:7400");

@@ -1,7 +1,8 @@
-//! A copy of what a replica's directory holds while no process uses it: the way out of the last disk that is left.
+//! Backs up the data directory of a stopped replica, for example when only one disk has survived.
 //!
-//! Nothing in the directory changes. The entries of its log that are not applied yet are applied to the copy: the dead majority may have
-//! acknowledged them. One that nobody acknowledged comes true then, which its client can't tell from a late answer.
+//! The directory is not modified. Log entries that this replica had not applied yet are applied to the backup, because
+//! the lost majority may have acknowledged them. Entries that were never acknowledged take effect too. To the client,
+//! this looks like a request that succeeded after a timeout.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,24 +18,28 @@ use super::super::codec::{decode, invalid};
 use super::super::identity::{FILE, Identity};
 use super::super::install::load_kitchen;
 use super::super::log_store::log_key;
-use super::super::open::found;
+use super::super::open::read_database_content;
 use super::super::snapshot_file::{Part, SnapshotWriter};
 use super::super::store::{ARCHIVE, LOG, Store, is_damage, key};
 use super::super::types::{LogEntry, LogId, SnapshotMeta};
 use super::{CopyFile, Error};
 
-/// Writes a copy of the kitchen in this directory to a file. Returns what its owner should know of it.
+/// Writes a backup of the kitchen in this directory to a file. Returns notes for the operator about missing data.
 pub fn of_directory(data_dir: &Path, to: &Path) -> Result<Vec<String>, Error> {
     let failed = |why: String| Error::Directory { path: data_dir.to_owned(), why };
     let identity = read_identity(data_dir).map_err(|e| failed(format!("{FILE}: {e}")))?;
-    let (store, mut notes) = look(&data_dir.join("db")).map_err(|e| failed(e.to_string()))?;
-    let found = found(&store).map_err(|e| failed(e.to_string()))?;
+    let (store, mut notes) = open_readable_part(&data_dir.join("db")).map_err(|e| failed(e.to_string()))?;
+    let found = read_database_content(&store).map_err(|e| failed(e.to_string()))?;
     notes.extend(
-        identity.verify(&found).err().map(|lost| format!("Something that this replica promised is missing: {lost}")),
+        identity
+            .verify(&found)
+            .err()
+            .map(|lost| format!("The directory lacks data that this replica had acknowledged: {lost}")),
     );
     if let Some(name) = store.meta::<String>(key::INSTALLING).map_err(|e| failed(e.to_string()))? {
-        let why =
-            format!("a snapshot was being put in place when it ended. It is a whole copy itself: use snapshots/{name}");
+        let why = format!(
+            "the replica stopped while it was installing a snapshot. That snapshot is a complete backup: use snapshots/{name}"
+        );
         return Err(failed(why));
     }
     let replayed = Replay::run(&store).map_err(|e| failed(e.to_string()))?;
@@ -48,21 +53,21 @@ fn read_identity(data_dir: &Path) -> io::Result<Identity> {
     Ok(serde_json::from_slice(&fs::read(data_dir.join(FILE))?)?)
 }
 
-fn look(db: &Path) -> io::Result<(Store, Vec<String>)> {
+fn open_readable_part(db: &Path) -> io::Result<(Store, Vec<String>)> {
     match Store::peek(db) {
         Err(error) if is_damage(&error) => {
-            let note = format!("The database is damaged, and what lies behind the damage is not in the copy: {error}");
+            let note = format!("The database is damaged. The backup lacks everything after the damage: {error}");
             Ok((Store::peek_before_damage(db)?, vec![note]))
         }
         other => Ok((other?, vec![])),
     }
 }
 
-/// The kitchen at the end of the log.
+/// The kitchen after all log entries have been applied.
 struct Replay {
     kitchen: Kitchen,
     meta: SnapshotMeta,
-    /// What the entries changed in the archive.
+    /// Changes that the replayed entries made to the archive.
     archive: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
 }
 
@@ -82,7 +87,7 @@ impl Replay {
     fn apply(&mut self, entry: LogEntry, overlay: &mut Overlay<'_>) -> io::Result<()> {
         let index = entry.log_id.index;
         if self.meta.last_log_id.is_some_and(|last| last.index + 1 != index) {
-            return Err(invalid(format!("the log has a hole before entry {index}")));
+            return Err(invalid(format!("the log has a gap before entry {index}")));
         }
         self.meta.last_log_id = Some(entry.log_id);
         let EntryPayload::Normal(proposal) = entry.payload else { return Ok(()) };
@@ -99,7 +104,7 @@ impl Replay {
         Ok(())
     }
 
-    /// State, then the archive with what changed laid over it, each in key order.
+    /// Writes the state, then the archive with its changes merged in, each in key order.
     fn write<W: Write>(self, store: &Store, cluster: &str, to: W) -> io::Result<W> {
         let mut writer = SnapshotWriter::new(to, cluster, &self.meta, self.kitchen.rules())?;
         for (key, value) in self.kitchen.rows() {

@@ -1,14 +1,15 @@
-//! A copy's file on a disk that other things wait for: readable by its owner alone, and synced as it grows, so that no sync has gigabytes to do.
+//! A backup file, readable only by its owner. It is synced at intervals while it is being written, because a single
+//! sync of several gigabytes would block other writes.
 
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-/// Written bytes between two syncs.
+/// Number of bytes written between two syncs.
 const SYNC_EVERY: u64 = 8 << 20;
 
-/// The file while it is written.
+/// A backup file that is being written.
 #[derive(Debug)]
 pub struct CopyFile {
     file: File,
@@ -16,13 +17,13 @@ pub struct CopyFile {
 }
 
 impl CopyFile {
-    /// A new file, or an empty one in the place of what was there. A copy holds the hashes of tokens, and names of staff.
+    /// Creates the file, or truncates an existing one. Only the owner can read it, because a backup contains token hashes and staff names.
     pub fn create(path: &Path) -> io::Result<Self> {
         let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
         Ok(Self { file, unsynced: 0 })
     }
 
-    /// Returns once all of it is on disk.
+    /// Waits until the whole file is on disk.
     pub fn sync_all(&self) -> io::Result<()> {
         self.file.sync_all()
     }

@@ -1,8 +1,9 @@
-//! Copies of a whole kitchen in one file: taken from a replica that runs or from the directory of one that does not, verified, and made a kitchen
-//! again.
+//! Backs up a whole kitchen to one file, from a running replica or from the data directory of a stopped one. Also
+//! verifies backups, and restores them as new clusters.
 //!
-//! The file is a snapshot as replicas send it to each other (`snapshot_file`): every frame has a checksum, and an end says that it is
-//! whole. `verify` holds what is in it against itself too. `restore` makes a new cluster of it, of one replica at first.
+//! The file is a snapshot, in the format that replicas exchange (`snapshot_file`). Every frame has a checksum, and an
+//! end frame marks a complete file. `verify` also checks that the content is consistent. `restore` creates the first
+//! replica of a new cluster from the file.
 
 mod directory;
 mod file;
@@ -27,107 +28,87 @@ pub use file::CopyFile;
 pub use restore::{Restored, restore};
 pub use verify::verify;
 
-/// What a copy holds.
+/// Summary of a backup's content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Summary {
-    /// The kitchen.
+    /// Name of the kitchen.
     pub kitchen: String,
-    /// The last log entry in it.
+    /// Index of the last log entry that the backup includes.
     pub index: u64,
-    /// Wall time of that entry, in milliseconds since 1970: how old the copy is.
+    /// Wall-clock time of that entry, in milliseconds since 1970. Shows the age of the backup.
     pub wall: u64,
-    /// The replicated rules.
+    /// The kitchen's rules version.
     pub rules: Rules,
-    /// The incarnation.
     pub incarnation: u32,
-    /// Orders that have not ended.
+    /// Number of open orders.
     pub open_orders: u64,
-    /// Orders that have.
+    /// Number of closed orders in the archive.
     pub archived_orders: u64,
-    /// Food-safety records.
     pub food_safety_records: u64,
-    /// Records of the audit log.
+    /// Number of records in the audit log.
     pub audit_records: u64,
-    /// The file's size.
+    /// Size of the file.
     pub bytes: u64,
 }
 
-/// Why a copy can't be taken, trusted or restored.
+/// Why a backup can't be created, trusted or restored.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file can't be read or written.
     #[error("{path}: {source}", path = .path.display())]
-    File {
-        /// Which.
-        path: PathBuf,
-        /// What the system says.
-        source: io::Error,
-    },
-    /// The file is not what was written.
-    #[error("{path} can't be trusted: {why}. Use another copy", path = .path.display())]
-    Damaged {
-        /// Which.
-        path: PathBuf,
-        /// What is wrong.
-        why: String,
-    },
-    /// A replica's directory that can't be read.
-    #[error("the data directory {path} can't be copied: {why}", path = .path.display())]
-    Directory {
-        /// Which.
-        path: PathBuf,
-        /// What is wrong.
-        why: String,
-    },
-    /// It is another kitchen's.
+    File { path: PathBuf, source: io::Error },
+    /// The file is damaged, or its content is inconsistent.
+    #[error("{path} can't be trusted: {why}. Use another backup", path = .path.display())]
+    Damaged { path: PathBuf, why: String },
+    /// The data directory of a replica can't be read.
+    #[error("the data directory {path} can't be backed up: {why}", path = .path.display())]
+    Directory { path: PathBuf, why: String },
+    /// The backup belongs to another kitchen.
     #[error(
-        "the copy is of kitchen {found:?}, and the configuration of {wanted:?}: use the other one's copy, or its configuration"
+        "this is a backup of kitchen {found:?}, but the configuration is for {wanted:?}: use a backup of {wanted:?}, or the configuration for {found:?}"
     )]
     OtherKitchen {
-        /// The copy's.
+        /// Name of the kitchen in the backup.
         found: String,
-        /// The configuration's.
+        /// Name of the kitchen in the configuration.
         wanted: String,
     },
-    /// Something is in the data directory already.
-    #[error("the data directory {path} is not empty: move what is in it away first, and keep it", path = .path.display())]
-    NotEmpty {
-        /// Which.
-        path: PathBuf,
-    },
-    /// Another node must be the first.
+    /// The data directory is not empty.
+    #[error("the data directory {path} is not empty: move its contents elsewhere first, and keep them", path = .path.display())]
+    NotEmpty { path: PathBuf },
+    /// Only the node with the lowest ID can be the first node of the restored kitchen.
     #[error(
-        "node {node} can't be the first of the restored kitchen: restore on node {first}, and start the others with empty directories"
+        "node {node} can't be the first node of the restored kitchen: restore on node {first}, and start the others with empty directories"
     )]
     NotFirst {
-        /// The configuration's.
+        /// ID of the configured node.
         node: NodeId,
-        /// The node with the lowest number.
+        /// Node with the lowest ID.
         first: NodeId,
     },
-    /// Devices would not obey.
-    #[error("incarnation {given} is too low: devices obeyed {at_least} or a later one; leave it out, or give one above", at_least = .above)]
+    /// The requested incarnation is too low, so devices would ignore the restored kitchen.
+    #[error("incarnation {given} is too low: devices have already obeyed incarnation {at_least} or a higher one. Choose a higher number, or omit it", at_least = .above)]
     Incarnation {
-        /// What was asked for.
+        /// The requested incarnation.
         given: u32,
-        /// The copy's.
+        /// The backup's incarnation. The new one must be higher.
         above: u32,
     },
-    /// A newer release wrote it.
+    /// A newer release wrote the backup.
     #[error(
-        "the copy is of a kitchen that went by rules {found}, and this program knows them up to {known}: use the release that wrote it, or a newer one"
+        "the backup uses rules version {found}, but this release supports only versions up to {known}: use the release that wrote the backup, or a newer one"
     )]
     NewerRules {
-        /// The copy's.
+        /// The backup's rules version.
         found: Rules,
-        /// This program's.
+        /// The newest rules version that this program supports.
         known: Rules,
     },
 }
 
 impl RaftNode {
-    /// Writes a copy of this replica's kitchen, as it is now, and returns where it went. Blocking, as long as the writing takes, which is longer
-    /// than it must: orders go on.
+    /// Writes a backup of this replica's current state, and returns the writer. Blocks until the backup is complete.
+    /// Its speed is limited, so that orders are not delayed.
     pub fn back_up<W: Write>(&self, to: W) -> io::Result<W> {
         let store = self.store()?;
         let view = store.db.snapshot();

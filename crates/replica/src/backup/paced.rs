@@ -1,12 +1,12 @@
-//! Slows a copy down, so that orders do not wait for it: at full speed it takes a processor and the disk's queue.
+//! Limits the speed of a backup, so that it does not delay orders. At full speed, it would keep one processor core and the disk busy.
 
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
-/// Bytes a second: a copy of a million orders takes half a minute.
-const PACE: f64 = 64.0 * 1_048_576.0;
+/// Maximum speed of a backup. At this speed, a backup of a million orders takes half a minute.
+const BYTES_PER_SECOND_MAX: f64 = 64.0 * 1_048_576.0;
 
-/// Writes no faster than `PACE`.
+/// A writer that is limited to `BYTES_PER_SECOND_MAX`.
 pub(super) struct Paced<W> {
     to: W,
     began: Instant,
@@ -25,7 +25,7 @@ impl<W> Paced<W> {
 
 impl<W: Write> Write for Paced<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let due = Duration::from_secs_f64(self.bytes as f64 / PACE);
+        let due = Duration::from_secs_f64(self.bytes as f64 / BYTES_PER_SECOND_MAX);
         std::thread::sleep(due.saturating_sub(self.began.elapsed()));
         let written = self.to.write(bytes)?;
         self.bytes += written as u64;

@@ -1,9 +1,11 @@
-//! Makes a kitchen of a copy: a new cluster whose first replica has the copy's state, and whose others bring empty directories.
+//! Restores a kitchen from a backup as a new cluster. The first replica starts with the state from the backup, the
+//! others with empty directories.
 //!
-//! What the kitchen did after the copy was taken is forgotten, but devices and clients are not told: so nothing of the new time may bear
-//! a name of the old one. The incarnation is raised, so that devices obey; log indices go on far behind any that can have been used, as orders,
-//! pizzas and instructions are named after them (`kitchen::restored` renames what is open); and the cluster gets a lineage, so that a directory
-//! from before is not taken for a part of it.
+//! The restored kitchen does not know what happened after the backup, but devices and clients do, so IDs from that time
+//! must not be reused. Orders, pizzas and instructions are numbered by log index. The new log therefore continues far
+//! above any index that may have been used, and `kitchen::restored` renumbers everything that is still open. A higher
+//! incarnation makes devices obey the new cluster. A new lineage makes the new cluster reject data directories from
+//! before the restore.
 
 use std::fs::{self, File};
 use std::io;
@@ -25,29 +27,30 @@ use super::super::store::{ARCHIVE, STATE, Store, key};
 use super::super::types::{LogId, StoredMembership, Vote};
 use super::{Error, Summary, verify};
 
-/// Indices are behind all that were used if they grow by less than so many a second, since `EPOCH_S`: no disk commits more often.
-const INDICES_A_SECOND: u64 = 1_000;
-/// 2023-11-14, in seconds since 1970: before any kitchen.
-const EPOCH_S: u64 = 1_700_000_000;
-/// At least so far behind the copy's, whatever the clock says.
+/// Assumed maximum number of log entries per second since `OLDEST_S`. No disk can commit more.
+const INDICES_PER_SECOND: u64 = 1_000;
+/// 2023-11-14, in seconds since 1970. No kitchen is older.
+const OLDEST_S: u64 = 1_700_000_000;
+/// Minimum distance between the backup's last index and the first index of the new log, in case the clock is wrong.
 const INDICES_AHEAD: u64 = 1_000_000;
 const BATCH_BYTES_MAX: usize = 1 << 20;
 
-/// What was made.
+/// The result of a restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restored {
-    /// What the copy holds.
+    /// Summary of the backup.
     pub copy: Summary,
     /// The new incarnation.
     pub incarnation: u32,
-    /// Where its log goes on.
+    /// Index at which the new log continues.
     pub index: u64,
-    /// The new cluster's lineage.
+    /// Lineage of the new cluster.
     pub lineage: String,
 }
 
-/// Verifies a copy, and makes the data directory of these options of it; the directory must be empty or missing. A crash in
-/// between leaves a directory that is refused at the start: empty it, and restore again.
+/// Verifies a backup, and creates the data directory given in `options` from it. The directory must be empty or
+/// missing. After an interrupted restore, the replica refuses to start until the directory has been emptied and the
+/// backup restored again.
 pub fn restore(from: &Path, options: &Options, incarnation: Option<u32>) -> Result<Restored, Error> {
     let first = options.peers.keys().next().copied().unwrap_or(options.node_id);
     if first != options.node_id {
@@ -55,7 +58,7 @@ pub fn restore(from: &Path, options: &Options, incarnation: Option<u32>) -> Resu
     }
     let dir = options.data_dir.as_path();
     let file = |source| Error::File { path: dir.to_owned(), source };
-    is_empty(dir).map_err(file)?.then_some(()).ok_or_else(|| Error::NotEmpty { path: dir.to_owned() })?;
+    is_empty_or_missing(dir).map_err(file)?.then_some(()).ok_or_else(|| Error::NotEmpty { path: dir.to_owned() })?;
     let copy = verify(from)?;
     if copy.kitchen != options.cluster {
         return Err(Error::OtherKitchen { found: copy.kitchen, wanted: options.cluster.clone() });
@@ -65,17 +68,16 @@ pub fn restore(from: &Path, options: &Options, incarnation: Option<u32>) -> Resu
     if incarnation <= above {
         return Err(Error::Incarnation { given: incarnation, above });
     }
-    let by_clock = (wall_ms() / 1_000).saturating_sub(EPOCH_S).saturating_mul(INDICES_A_SECOND);
+    let by_clock = (wall_ms() / 1_000).saturating_sub(OLDEST_S).saturating_mul(INDICES_PER_SECOND);
     let index = by_clock.max(copy.index + INDICES_AHEAD);
     let restored = Restored { lineage: format!("{incarnation}-{index}"), copy, incarnation, index };
     let owner = fs::metadata(dir).ok();
     fill(from, options, &restored).map_err(file)?;
-    owner.map_or(Ok(()), |owner| give_to(dir, &owner)).map_err(file)?;
+    owner.map_or(Ok(()), |owner| change_owner(dir, &owner)).map_err(file)?;
     Ok(restored)
 }
 
-/// True for a directory without anything that a replica keeps there.
-fn is_empty(dir: &Path) -> io::Result<bool> {
+fn is_empty_or_missing(dir: &Path) -> io::Result<bool> {
     match fs::read_dir(dir) {
         Ok(mut entries) => Ok(entries.next().is_none()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(true),
@@ -90,7 +92,7 @@ fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<()> {
     let db = dir.join("db");
     let store = Store::open(&db, true, Fatal::default())?;
     let mut reader = SnapshotReader::open(File::open(from)?)?;
-    // A term above every one that the copy knows: what it led is over.
+    // The vote's term is higher than any in the backup, so that leaders from before the restore are ignored.
     let old = reader.meta.last_log_id.map_or(Vote::new(0, options.node_id).leader_id, |id| id.leader_id);
     let vote = Vote::new(old.term + 1, options.node_id);
     let last = LogId::new(old, restored.index);
@@ -127,19 +129,20 @@ fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<()> {
     drop(store);
     sync_directory(&db)?;
     sync_directory(dir)?;
-    // A database without an identity is refused at the start: until here nothing was restored.
-    identity.see_vote(VoteSeen::of(&vote));
+    // The identity file is written last. A replica does not start without it, so an interrupted restore is never
+    // mistaken for a complete one.
+    identity.record_vote(VoteSeen::of(&vote));
     identity.floor = Some(restored.index);
     IdentityFile::create(dir, identity)
 }
 
-/// Everything belongs to whom the directory belonged to: who restores may be root, and who runs the replica is not.
-fn give_to(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
+/// Changes the owner of all files to `owner`, because the restore may run as root and the replica as another user.
+fn change_owner(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
     use std::os::unix::fs::{MetadataExt, chown};
     for entry in fs::read_dir(path)? {
         let entry = entry?;
         if entry.file_type()?.is_dir() {
-            give_to(&entry.path(), owner)?;
+            change_owner(&entry.path(), owner)?;
         }
         chown(entry.path(), Some(owner.uid()), Some(owner.gid()))?;
     }

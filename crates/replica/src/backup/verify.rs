@@ -1,4 +1,4 @@
-//! Reads a copy from its first byte to its last, and holds what is in it against itself.
+//! Reads a whole backup, and checks that its content is consistent.
 
 use std::fs::File;
 use std::io;
@@ -10,21 +10,21 @@ use brigade_kitchen::{Kitchen, Rules, audit, invariants, order};
 use super::super::snapshot_file::{Part, SnapshotReader};
 use super::{Error, Summary};
 
-/// Checks a copy, and tells what it holds. Reads all of it once.
+/// Checks a backup, and returns a summary of its content. Reads the whole file once.
 pub fn verify(path: &Path) -> Result<Summary, Error> {
     let file = |source| Error::File { path: path.to_owned(), source };
     let opened = File::open(path).map_err(file)?;
     let bytes = opened.metadata().map_err(file)?.len();
-    let of_content = |error: io::Error| match error.kind() {
+    let content_error = |error: io::Error| match error.kind() {
         io::ErrorKind::InvalidData => Error::Damaged { path: path.to_owned(), why: error.to_string() },
         _ => file(error),
     };
-    let reader = SnapshotReader::open(opened).map_err(of_content)?;
+    let reader = SnapshotReader::open(opened).map_err(content_error)?;
     if reader.rules > Rules::NEWEST {
         return Err(Error::NewerRules { found: reader.rules, known: Rules::NEWEST });
     }
     let (kitchen, index) = (reader.cluster.clone(), reader.meta.last_log_id.map_or(0, |id| id.index));
-    let (state, archive) = read(reader).map_err(of_content)?;
+    let (state, archive) = read(reader).map_err(content_error)?;
     let wrong = |why: String| Error::Damaged { path: path.to_owned(), why };
     let loaded = Kitchen::from_rows(state).map_err(|bad| wrong(bad.to_string()))?;
     archive.agrees_with(&loaded).map_err(wrong)?;
@@ -60,14 +60,14 @@ fn read(mut reader: SnapshotReader) -> io::Result<(Rows, Archive)> {
     Ok((state, archive))
 }
 
-/// What is in the archive. Its rows are not kept.
+/// Row counts of the archive. The rows themselves are not kept in memory.
 #[derive(Default)]
 struct Archive {
     orders: u64,
     numbers: u64,
     records: u64,
     audited: u64,
-    /// The last food-safety record: its number and its hash.
+    /// Number and hash of the last food-safety record.
     last_record: Option<(u64, String)>,
 }
 
@@ -100,14 +100,18 @@ impl Archive {
         let ended = meta.ended.iter().sum::<u64>() - meta.orders_let_go;
         if self.orders != ended || self.numbers != ended {
             return Err(format!(
-                "{ended} orders ended, and the archive holds {} of them",
+                "the archive does not match the kitchen: expected {ended} closed orders, found {}",
                 self.orders.min(self.numbers)
             ));
         }
         let Chain { records, last, let_go, .. } = &meta.food;
         let (number, hash) = self.last_record.clone().unwrap_or((*let_go, last.clone()));
         if self.records != records - let_go || number != *records || hash != *last {
-            return Err(format!("{} food-safety records are kept, and {} are there", records - let_go, self.records));
+            return Err(format!(
+                "the food-safety records do not match the kitchen: expected {}, found {}",
+                records - let_go,
+                self.records
+            ));
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Elections, replication, restarts, and what a follower or a leader without majority says.
+//! Tests elections, replication and restarts, and requests to a follower or to a leader without a majority.
 
 use brigade_kitchen::{Command, Epoch, Reply};
 use brigade_replica::{ProposeError, Role};
@@ -7,78 +7,78 @@ use futures::FutureExt;
 use super::support::{Cluster, command, wait_for};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_replicas_elect_replicate_and_survive_the_leaders_end() {
+async fn cluster_of_three_continues_after_loss_of_leader() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let first = cluster.write().await;
-    cluster.applied(first.index).await;
+    cluster.wait_until_applied(first.index).await;
     let old = cluster.leader().await.node_id();
     cluster.stop(old).await;
     let second = cluster.write().await;
     assert!(second.index > first.index);
     assert_ne!(cluster.leader().await.node_id(), old);
     let back = cluster.run(old).await.unwrap();
-    cluster.applied(second.index).await;
+    cluster.wait_until_applied(second.index).await;
     let leader = cluster.leader().await;
     assert_eq!(*back.kitchen(), *leader.kitchen());
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restart_of_all_brings_back_the_same_state() {
+async fn state_survives_restart_of_all_replicas() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let mut last = cluster.write().await;
     for _ in 0..20 {
         last = cluster.write().await;
     }
-    cluster.applied(last.index).await;
+    cluster.wait_until_applied(last.index).await;
     let before = cluster.node(1).kitchen().clone();
     cluster.stop_all().await;
     for id in 1..=3 {
         let node = cluster.run(id).await.unwrap();
-        assert_eq!(*node.kitchen(), before, "node {id} loads its rows");
+        assert_eq!(*node.kitchen(), before, "node {id} must load its rows");
         assert!(node.applied_index() >= last.index);
-        assert!(!node.gap_measured(), "nobody measured how long all were down");
+        assert!(!node.gap_measured(), "it is unknown how long all replicas were down");
     }
     let leader = cluster.leader().await;
     let (epoch, index) = leader.take_charge(1).await.unwrap();
     assert_eq!(epoch, Epoch::new(1, index));
     assert!(index > last.index);
-    // Who proposed is answered a moment before everybody else sees the index.
-    cluster.applied(index).await;
+    // The proposer gets its reply a moment before the applied index is published.
+    cluster.wait_until_applied(index).await;
     assert!(leader.gap_measured());
     assert!(leader.now() >= before.now());
     cluster.stop_all().await;
 }
 
-/// Nothing is proposed meanwhile, so no entry can tell it what time it is.
+/// Nothing is proposed after the restart, so the follower can't learn the time from an entry.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn restarted_follower_learns_the_time_from_heartbeats() {
+async fn restarted_follower_learns_time_from_heartbeats() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let leader = cluster.leader().await;
     let (_, index) = leader.take_charge(1).await.unwrap();
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let follower = cluster.follower().await.node_id();
     cluster.stop(follower).await;
     let follower = cluster.run(follower).await.unwrap();
-    wait_for("the follower knows that time was measured", || follower.gap_measured().then_some(())).await;
+    wait_for("the follower to learn that time was measured", || follower.gap_measured().then_some(())).await;
     let (behind, ahead) = (follower.now(), leader.now());
     assert!(behind <= ahead, "{behind} is ahead of the leader's {ahead}");
-    assert_eq!(follower.applied_index(), leader.applied_index(), "no entry said so");
+    assert_eq!(follower.applied_index(), leader.applied_index(), "the follower did not learn the time from an entry");
     drop(follower);
     cluster.stop_all().await;
 }
 
-/// What is proposed in the same moment goes into the log as one write.
+/// Concurrent proposals are appended to the log in one write.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn of_many_who_propose_at_once_each_is_told_of_his_own() {
+async fn concurrent_proposals_get_their_own_replies() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     let node = cluster.node(1).clone();
     let hold = |zone: usize| Command::HoldZone { zone: format!("zone-{zone}"), held: true, actor: "ann".to_owned() };
     let twice = (0..200).map(|n| node.propose(hold(n / 2), None));
-    let answered = futures::future::join_all(twice).await.into_iter().map(|proposed| proposed.unwrap());
+    let results = futures::future::join_all(twice).await.into_iter().map(|proposed| proposed.unwrap());
     let (mut last, mut replies) = (0, Vec::new());
-    for proposed in answered {
-        assert!(proposed.index > last, "in the order in which they were proposed");
+    for proposed in results {
+        assert!(proposed.index > last, "entries must be in the order of their proposals");
         last = proposed.index;
         replies.push(proposed.reply);
     }
@@ -88,23 +88,27 @@ async fn of_many_who_propose_at_once_each_is_told_of_his_own() {
     cluster.stop_all().await;
 }
 
-/// On one thread: nothing goes on while it is asked.
+/// Runs on one thread, so that nothing else runs while the first proposal is polled.
 #[tokio::test]
-async fn the_entry_of_who_gave_up_waiting_is_in_the_log_and_the_next_one_is_told_of_his_own() {
+async fn abandoned_proposal_is_still_applied() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     let node = cluster.node(1).clone();
     let hold = |zone: &str| Command::HoldZone { zone: zone.to_owned(), held: true, actor: "ann".to_owned() };
-    let gave_up = node.propose(hold("zone-1"), None).now_or_never();
-    assert!(gave_up.is_none(), "nobody waits for it any more");
+    let abandoned = node.propose(hold("zone-1"), None).now_or_never();
+    assert!(abandoned.is_none(), "the proposal must be abandoned before it is applied");
     let told = futures::future::join(node.propose(hold("zone-1"), None), node.propose(hold("zone-2"), None)).await;
     assert_eq!((told.0.unwrap().reply, told.1.unwrap().reply), (Reply::Unchanged, Reply::Done));
-    assert_eq!(node.with_kitchen(|kitchen| kitchen.meta().held_zones.len()), 2, "and so did who gave up");
+    assert_eq!(
+        node.with_kitchen(|kitchen| kitchen.meta().held_zones.len()),
+        2,
+        "the abandoned proposal must be applied too"
+    );
     cluster.stop_all().await;
 }
 
-/// Entries that are applied together are written together, and only the last state of a row is.
+/// Entries that are applied together are written together, and only the last value of each row is written.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_many_wrote_at_once_is_loaded_as_it_was() {
+async fn state_after_concurrent_writes_survives_restart() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     let node = cluster.node(1).clone();
     let writes = (0..200).map(|_| node.propose(command(), None));
@@ -119,7 +123,7 @@ async fn what_many_wrote_at_once_is_loaded_as_it_was() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn bootstrap_on_every_node_founds_one_cluster() {
+async fn bootstrap_on_every_node_creates_only_one_cluster() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let index = cluster.write().await.index;
     for id in 1..=3 {
@@ -131,7 +135,7 @@ async fn bootstrap_on_every_node_founds_one_cluster() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_follower_names_the_leader_and_reads_linearizably() {
+async fn follower_rejects_writes_and_serves_linearizable_reads() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let index = cluster.write().await.index;
     let (leader, follower) = (cluster.leader().await, cluster.follower().await);
@@ -150,7 +154,7 @@ async fn a_follower_names_the_leader_and_reads_linearizably() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_without_majority_ages_and_takes_no_entry() {
+async fn leader_without_majority_rejects_entries() {
     let mut cluster =
         Cluster::start(3, |options| options.propose_limit = std::time::Duration::from_millis(1_500)).await;
     cluster.write().await;
@@ -158,8 +162,11 @@ async fn a_leader_without_majority_ages_and_takes_no_entry() {
     for id in (1..=3).filter(|id| *id != leader.node_id()) {
         cluster.stop(id).await;
     }
-    wait_for("an old acknowledgement", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
-    assert!(leader.is_leading(), "it goes on calling itself leader: only the age tells");
+    wait_for("the last acknowledgement to become old", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
+    assert!(
+        leader.is_leading(),
+        "it still considers itself the leader, and only the quorum age shows that it is cut off"
+    );
     assert_eq!(leader.propose(command(), None).await, Err(ProposeError::NoQuorum));
     assert!(leader.read_barrier().await.is_err());
     assert!(leader.take_charge(1).await.is_err());
@@ -170,18 +177,18 @@ async fn a_leader_without_majority_ages_and_takes_no_entry() {
 async fn leadership_is_handed_over_on_request() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let (leader, follower) = (cluster.leader().await, cluster.follower().await);
     let new = leader.transfer_leadership(Some(follower.node_id())).await.unwrap();
     assert_ne!(new, leader.node_id());
-    wait_for("the former leader follows", || (leader.status().role == Role::Follower).then_some(())).await;
+    wait_for("the old leader to become a follower", || (leader.status().role == Role::Follower).then_some(())).await;
     assert!(leader.transfer_leadership(None).await.is_err());
     assert!(cluster.write().await.index > index);
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn observers_see_every_entry_once_and_in_order_on_every_replica() {
+async fn observers_see_each_entry_once_in_order() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let mut observers: Vec<_> = (1..=3).map(|id| cluster.node(id).subscribe_events()).collect();
     let mut written = vec![];
@@ -202,7 +209,7 @@ async fn observers_see_every_entry_once_and_in_order_on_every_replica() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_replica_alone_serves_and_restarts() {
+async fn single_replica_accepts_writes_before_and_after_restart() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     let index = cluster.write().await.index;
     assert_eq!(cluster.node(1).quorum_age_ms(), Some(0));
@@ -213,9 +220,9 @@ async fn one_replica_alone_serves_and_restarts() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_replica_takes_the_place_of_a_lost_one() {
+async fn new_replica_replaces_lost_replica() {
     let mut cluster = Cluster::reserve(4, |_| ()).await;
-    cluster.found([1, 2, 3]).await;
+    cluster.start_only([1, 2, 3]).await;
     let lost = cluster.follower().await.node_id();
     cluster.stop(lost).await;
     let newcomer = cluster.run(4).await.unwrap();
@@ -224,7 +231,7 @@ async fn a_new_replica_takes_the_place_of_a_lost_one() {
     leader.join(4, newcomer.options().peers[&4].clone()).await.unwrap();
     leader.leave(lost).await.unwrap();
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     assert_eq!(*newcomer.kitchen(), *leader.kitchen());
     let voters: Vec<_> = leader.status().voters.into_keys().collect();
     assert_eq!(voters, (1..=4).filter(|id| *id != lost).collect::<Vec<_>>());

@@ -1,4 +1,4 @@
-//! A leader whose process dies is replaced without an election timeout, while its lease lasts: here that is eight seconds.
+//! Tests that a leader whose process dies is replaced before its lease ends. In these tests, the lease lasts eight seconds.
 
 use std::time::{Duration, Instant};
 
@@ -13,32 +13,32 @@ fn slow(options: &mut Options) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_process_dies_is_replaced_before_its_lease_ends() {
-    let mut cluster = Cluster::start_mortal(3, slow).await;
+async fn dead_leader_is_replaced_before_its_lease_ends() {
+    let mut cluster = Cluster::start_killable(3, slow).await;
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let dead = cluster.leader().await.node_id();
     let killed = Instant::now();
     cluster.kill(dead);
     let next = cluster.leader().await;
-    assert!(killed.elapsed() < LEASE, "the lease was waited for");
+    assert!(killed.elapsed() < LEASE, "the leader must be replaced before its lease ends");
     assert_ne!(next.node_id(), dead);
     assert!(next.propose(command(), None).await.unwrap().index > index);
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_replica_that_is_wrong_about_the_leader_changes_nothing() {
-    let mut cluster = Cluster::start_mortal(3, slow).await;
+async fn false_alarm_by_one_replica_has_no_effect() {
+    let mut cluster = Cluster::start_killable(3, slow).await;
     let leader = cluster.leader().await;
     let term = leader.status().term;
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let wrong: RaftNode = cluster.follower().await;
-    wrong.take_the_place_of(leader.node_id()).await;
+    wrong.replace_dead_leader(leader.node_id()).await;
     wait_for("a heartbeat", || wrong.leader().is_some_and(|known| known.node == leader.node_id()).then_some(())).await;
     assert!(leader.is_leading());
-    assert_eq!(leader.status().term, term, "nobody was even asked for a vote");
+    assert_eq!(leader.status().term, term, "there was no election");
     assert!(cluster.write().await.index > index);
     cluster.stop_all().await;
 }

@@ -1,4 +1,6 @@
-//! Figures, printed: `cargo test --release --test storage -- --ignored --nocapture figures`. Ignored, as they need a quiet machine.
+//! Performance measurements. Ignored by default, because they need a quiet machine.
+//!
+//! Run with `cargo test --release --package brigade-replica --test storage -- --ignored --nocapture figures`.
 
 use std::fs::OpenOptions;
 use std::io::Write;
@@ -8,7 +10,7 @@ use brigade_replica::{Options, RaftNode};
 
 use super::support::{Cluster, command};
 
-fn usual(options: &mut Options) {
+fn use_normal_timeouts(options: &mut Options) {
     (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (50, 150, 300);
 }
 
@@ -41,13 +43,13 @@ async fn write_median(leader: &RaftNode, writes: usize) -> Duration {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs a quiet machine"]
-async fn a_write_takes_at_most_eight_syncs() {
+async fn write_takes_at_most_eight_times_as_long_as_sync() {
     let before = sync_median();
-    let mut cluster = Cluster::start(3, usual).await;
+    let mut cluster = Cluster::start(3, use_normal_timeouts).await;
     let leader = cluster.leader().await;
     write_median(&leader, 200).await;
     let write = write_median(&leader, 1_000).await;
-    // The faster of the two measurements: the stricter limit.
+    // The faster of the two measurements gives the stricter limit.
     let sync = sync_median().min(before);
     println!("fdatasync median {sync:?} (before {before:?}), write median {write:?}: {:.1} syncs", ratio(write, sync));
     for clients in [16, 64] {
@@ -70,8 +72,8 @@ fn ratio(a: Duration, b: Duration) -> f64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs a quiet machine"]
-async fn the_quorum_age_of_a_healthy_leader_stays_low() {
-    let mut cluster = Cluster::start(3, usual).await;
+async fn measure_quorum_age_of_healthy_leader() {
+    let mut cluster = Cluster::start(3, use_normal_timeouts).await;
     let leader = cluster.leader().await;
     let end = Instant::now() + Duration::from_secs(5);
     let mut ages = vec![];
@@ -87,11 +89,11 @@ async fn the_quorum_age_of_a_healthy_leader_stays_low() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs a quiet machine"]
-async fn a_leaders_end_costs_less_than_a_second() {
+async fn measure_time_until_next_write_after_leader_change() {
     for way in ["shutdown", "transfer"] {
         let mut times = vec![];
         for _ in 0..5 {
-            let mut cluster = Cluster::start(3, usual).await;
+            let mut cluster = Cluster::start(3, use_normal_timeouts).await;
             cluster.write().await;
             let leader = cluster.leader().await;
             let start = Instant::now();
@@ -103,6 +105,6 @@ async fn a_leaders_end_costs_less_than_a_second() {
             times.push(start.elapsed());
             cluster.stop_all().await;
         }
-        println!("{way} to the next committed write: median {:?}", median(times));
+        println!("time from {way} to the next committed write: median {:?}", median(times));
     }
 }

@@ -1,4 +1,5 @@
-//! The replication layer as the layers above see it: real disks, real sockets on loopback, several replicas in one process.
+//! Tests the replication layer through its public interface. Several replicas run in one process, with real disks and
+//! real sockets on the loopback interface.
 
 mod backups;
 mod cluster;

@@ -1,4 +1,4 @@
-//! Replicas that leave, join and take each other's place, and what is refused because the kitchen would stand still.
+//! Tests adding, removing and replacing replicas, including changes that are rejected because they would stop the kitchen.
 
 use std::time::Duration;
 
@@ -7,14 +7,14 @@ use brigade_replica::MemberError;
 use super::support::{Cluster, wait_for};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_voter_leaves_while_too_few_of_the_others_answer() {
+async fn removing_replica_is_rejected_if_too_few_voters_respond() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     cluster.write().await;
     let dead = cluster.follower().await.node_id();
     cluster.stop(dead).await;
     let leader = cluster.leader().await;
     let alive = (1..=3).find(|id| ![dead, leader.node_id()].contains(id)).unwrap();
-    wait_for("silence", || (leader.tolerates() == 0).then_some(())).await;
+    wait_for("the leader to notice the dead replica", || (leader.tolerates() == 0).then_some(())).await;
     let refused = leader.leave(alive).await.unwrap_err();
     let voters = (1..=3).filter(|id| *id != alive).collect();
     assert_eq!(refused, MemberError::NoQuorum { missing: vec![dead], voters }, "{refused}");
@@ -29,35 +29,35 @@ async fn no_voter_leaves_while_too_few_of_the_others_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_dead_replica_is_replaced_in_one_change_that_may_be_cut_short_anywhere() {
+async fn interrupted_replacement_of_dead_replica_can_be_repeated() {
     let mut cluster = Cluster::reserve(5, |_| ()).await;
-    cluster.found([1, 2, 3]).await;
+    cluster.start_only([1, 2, 3]).await;
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let dead = cluster.follower().await.node_id();
     cluster.stop(dead).await;
     let peer = cluster.options(4).peers[&4].clone();
     let leader = cluster.leader().await;
-    // Before the newcomer is there.
+    // The new replica is not running yet.
     let early = tokio::time::timeout(Duration::from_millis(300), leader.replace(dead, 4, peer.clone())).await;
     assert!(early.is_err(), "{early:?}");
-    assert_eq!(leader.status().voters.len(), 3, "the old one has its vote until the new one has caught up");
+    assert_eq!(leader.status().voters.len(), 3, "the old replica keeps its vote until the new one has caught up");
     assert!(leader.status().learners.contains_key(&4));
     let newcomer = cluster.run(4).await.unwrap();
-    // In the middle: both sets of voters decide together, and whoever began it dies.
+    // The leader dies in the middle of the change, while majorities of both the old and the new voters are needed.
     let mut status = leader.watch_status();
     tokio::select! {
         biased;
         _ = status.wait_for(|status| status.voters.len() == 4) => {}
-        done = leader.replace(dead, 4, peer.clone()) => panic!("the change was over at once: {done:?}"),
+        done = leader.replace(dead, 4, peer.clone()) => panic!("the change ended before it could be interrupted: {done:?}"),
     }
     cluster.stop(leader.node_id()).await;
     let second = cluster.run(leader.node_id()).await.unwrap();
     let leader = cluster.leader().await;
-    assert_eq!(leader.status().voters.len(), 4, "is this test blind?");
+    assert_eq!(leader.status().voters.len(), 4, "the change must have been interrupted");
     match leader.replace(dead, 4, peer.clone()).await {
         Ok(()) => {}
-        // It was replaced itself meanwhile.
+        // Another node has become the leader in the meantime.
         Err(MemberError::NotLeader) => cluster.leader().await.replace(dead, 4, peer.clone()).await.unwrap(),
         Err(error) => panic!("{error}"),
     }
@@ -67,39 +67,42 @@ async fn a_dead_replica_is_replaced_in_one_change_that_may_be_cut_short_anywhere
     assert_eq!(voters, (1..=4).filter(|id| *id != dead).collect::<Vec<_>>());
     assert!(leader.status().learners.is_empty());
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     assert_eq!(*newcomer.kitchen(), *second.kitchen());
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replacement_that_makes_no_sense_is_refused() {
+async fn invalid_replacement_is_rejected() {
     let mut cluster = Cluster::reserve(5, |_| ()).await;
-    cluster.found([2, 3, 4]).await;
+    cluster.start_only([2, 3, 4]).await;
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let (leader, follower) = (cluster.leader().await, cluster.follower().await.node_id());
     let peer = |id| cluster.options(id).peers[&id].clone();
     for (old, new) in [(follower, follower), (leader.node_id(), 5), (9, 5), (follower, 1)] {
         let refused = leader.replace(old, new, peer(new)).await.unwrap_err();
         assert!(matches!(refused, MemberError::Refused(_)), "{old} by {new}: {refused}");
     }
-    assert!(matches!(leader.join(1, peer(1)).await, Err(MemberError::Refused(_))), "it would have founded a cluster");
+    assert!(
+        matches!(leader.join(1, peer(1)).await, Err(MemberError::Refused(_))),
+        "node 1 would have created its own cluster"
+    );
     assert_eq!(leader.status().voters.len(), 3);
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_replicas_need_both_and_come_back_with_everything() {
+async fn cluster_of_two_rejects_writes_while_one_replica_is_down() {
     let mut cluster = Cluster::start(2, |options| options.propose_limit = Duration::from_millis(1_500)).await;
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let leader = cluster.leader().await;
     assert_eq!(leader.tolerates(), 0);
     let other = 3 - leader.node_id();
     cluster.stop(other).await;
-    wait_for("an old acknowledgement", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
-    assert!(leader.take_charge(1).await.is_err(), "one of two decides nothing");
+    wait_for("the last acknowledgement to become old", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
+    assert!(leader.take_charge(1).await.is_err(), "one of two voters is not a majority");
     let refused = leader.leave(other).await.unwrap_err();
     assert!(matches!(refused, MemberError::NoQuorum { .. }), "{refused}");
     cluster.run(other).await.unwrap();

@@ -1,4 +1,5 @@
-//! A replica that lost, swapped or damaged its memory refuses to start; a stranger is refused by type.
+//! Tests that a replica refuses to start if its data has been lost, swapped or damaged. Also tests that requests from
+//! other clusters or disks are rejected with a reason.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,7 +9,7 @@ use brigade_replica::{Error, IdentityError, ProposeError, RaftNode, Refused};
 
 use super::support::{Cluster, command, wait_for};
 
-/// A cluster of one that has stored some entries, stopped.
+/// Returns a stopped cluster with a single replica, which has stored some entries.
 async fn stopped() -> Cluster {
     let mut cluster = Cluster::start(1, |_| ()).await;
     for _ in 0..20 {
@@ -19,7 +20,7 @@ async fn stopped() -> Cluster {
 }
 
 async fn refusal(cluster: &Cluster) -> Error {
-    RaftNode::start(cluster.options(1)).await.err().expect("it must refuse")
+    RaftNode::start(cluster.options(1)).await.err().expect("the replica must refuse to start")
 }
 
 fn copy_dir(from: &Path, to: &Path) {
@@ -37,7 +38,7 @@ fn write_ahead_log(dir: &Path) -> PathBuf {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flipped_byte_in_the_log_is_refused() {
+async fn replica_refuses_to_start_with_damaged_write_ahead_log() {
     let cluster = stopped().await;
     let path = write_ahead_log(&cluster.dir(1));
     let good = fs::read(&path).unwrap();
@@ -52,9 +53,9 @@ async fn a_flipped_byte_in_the_log_is_refused() {
     RaftNode::start(cluster.options(1)).await.unwrap().shutdown().await;
 }
 
-/// Rows behind the last entry: the log brings them back.
+/// The damaged last record contains only rows of the state, which are rebuilt from the Raft log.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_damaged_end_behind_all_that_was_answered_for_is_dropped() {
+async fn damaged_end_of_write_ahead_log_is_dropped_if_no_acknowledged_data_is_lost() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     let last = cluster.write().await.index;
     cluster.stop(1).await;
@@ -70,7 +71,7 @@ async fn a_damaged_end_behind_all_that_was_answered_for_is_dropped() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_wiped_database_is_refused() {
+async fn replica_refuses_to_start_without_its_database() {
     let cluster = stopped().await;
     fs::remove_dir_all(cluster.dir(1).join("db")).unwrap();
     let error = refusal(&cluster).await;
@@ -78,7 +79,7 @@ async fn a_wiped_database_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lost_write_ahead_log_is_refused() {
+async fn replica_refuses_to_start_without_its_write_ahead_log() {
     let cluster = stopped().await;
     fs::remove_file(write_ahead_log(&cluster.dir(1))).unwrap();
     let error = refusal(&cluster).await;
@@ -86,7 +87,7 @@ async fn a_lost_write_ahead_log_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_old_copy_of_the_database_is_refused() {
+async fn replica_refuses_to_start_with_old_copy_of_database() {
     let mut cluster = stopped().await;
     let (db, copy) = (cluster.dir(1).join("db"), cluster.dir(1).join("copy"));
     copy_dir(&db, &copy);
@@ -103,7 +104,7 @@ async fn an_old_copy_of_the_database_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_database_without_its_identity_is_refused() {
+async fn replica_refuses_to_start_without_its_identity_file() {
     let cluster = stopped().await;
     fs::remove_file(cluster.dir(1).join("identity.json")).unwrap();
     let error = refusal(&cluster).await;
@@ -111,21 +112,21 @@ async fn a_database_without_its_identity_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_directory_of_another_node_or_cluster_is_refused() {
+async fn replica_refuses_to_start_with_directory_of_other_node_or_cluster() {
     let cluster = stopped().await;
     let mut options = cluster.options(1);
     options.cluster = "another".to_owned();
-    let error = RaftNode::start(options).await.err().expect("another cluster");
+    let error = RaftNode::start(options).await.err().expect("the directory belongs to another cluster");
     assert!(matches!(error, Error::Identity(IdentityError::Foreign { node: 1, .. })), "{error}");
     let mut options = cluster.options(1);
     options.peers.insert(2, Default::default());
     options.node_id = 2;
-    let error = RaftNode::start(options).await.err().expect("another node");
+    let error = RaftNode::start(options).await.err().expect("the directory belongs to another node");
     assert!(error.to_string().contains("belongs to node 1 of cluster \"test\""), "{error}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_database_of_another_disk_is_refused() {
+async fn replica_refuses_to_start_with_database_from_other_disk() {
     let (here, there) = (stopped().await, stopped().await);
     let db = here.dir(1).join("db");
     fs::remove_dir_all(&db).unwrap();
@@ -135,7 +136,7 @@ async fn the_database_of_another_disk_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stranger_is_refused_with_the_reason() {
+async fn misdirected_or_invalid_request_is_rejected_with_reason() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     let url = format!("http://{}/raft/vote", cluster.address(1));
     let ask = |cluster: &'static str, to: &'static str, disk: &'static str| {
@@ -154,7 +155,7 @@ async fn a_stranger_is_refused_with_the_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_whose_disk_fails_stops_and_says_why() {
+async fn replica_with_failing_disk_stops_and_reports_reason() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     cluster.write().await;
     let node = cluster.node(1).clone();
@@ -163,7 +164,7 @@ async fn a_replica_whose_disk_fails_stops_and_says_why() {
     fs::remove_file(cluster.dir(1).join("identity.json")).unwrap();
     fs::create_dir_all(cluster.dir(1).join("identity.json/in-the-way")).unwrap();
     let _ = node.propose(command(), None).await;
-    let why = wait_for("a reason", || fatal.borrow().clone()).await;
+    let why = wait_for("the reason why the replica stops", || fatal.borrow().clone()).await;
     assert!(why.starts_with("identity file"), "{why}");
     let after = node.propose(command(), None).await;
     assert!(matches!(after, Err(ProposeError::Stopped | ProposeError::Unknown)), "{after:?}");
@@ -171,30 +172,31 @@ async fn a_replica_whose_disk_fails_stops_and_says_why() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_lost_its_whole_directory_is_not_counted_by_its_peers() {
+async fn wiped_replica_does_not_count_towards_majority() {
     let mut cluster = Cluster::start(3, |options| options.propose_limit = std::time::Duration::from_secs(2)).await;
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let lost = cluster.follower().await.node_id();
     cluster.stop(lost).await;
     fs::remove_dir_all(cluster.dir(lost)).unwrap();
     let empty = cluster.run(lost).await.unwrap();
     let leader = cluster.leader().await;
-    assert!(cluster.write().await.index > index, "two of three go on");
+    assert!(cluster.write().await.index > index, "two of three replicas are enough");
     let other = (1..=3).find(|id| *id != lost && *id != leader.node_id()).unwrap();
     cluster.stop(other).await;
-    wait_for("an old acknowledgement", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
-    assert!(leader.propose(command(), None).await.is_err(), "one that forgot is no majority");
-    assert_eq!(empty.applied_index(), 0, "and learns nothing under its old id");
+    wait_for("the last acknowledgement to become old", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
+    assert!(leader.propose(command(), None).await.is_err(), "a replica that has lost its data does not count");
+    assert_eq!(empty.applied_index(), 0, "the wiped replica must not get any entries under its old ID");
     cluster.stop_all().await;
 }
 
-/// The leader knows what was acknowledged to it, also where no edition tells. openraft alone would panic on the leader.
+/// The leader remembers which entries each replica has acknowledged, so it detects an old copy even if the version
+/// number of the identity file does not reveal it. Without this check, openraft would panic on the leader.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_takes_back_what_it_acknowledged_ends_and_the_leader_does_not() {
+async fn replica_that_lost_acknowledged_entry_stops_but_leader_continues() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let (leader, old) = (cluster.leader().await, cluster.follower().await.node_id());
     cluster.stop(old).await;
     let (dir, copy) = (cluster.dir(old), cluster.dir(old).with_extension("copy"));
@@ -206,14 +208,14 @@ async fn a_replica_that_takes_back_what_it_acknowledged_ends_and_the_leader_does
     }
     cluster.run(old).await.unwrap();
     let index = cluster.write().await.index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     cluster.stop(old).await;
     fs::remove_dir_all(&dir).unwrap();
     fs::rename(&copy, &dir).unwrap();
     let fatal = cluster.run(old).await.unwrap().watch_fatal();
-    let why = wait_for("a reason", || fatal.borrow().clone()).await;
+    let why = wait_for("the reason why the replica stops", || fatal.borrow().clone()).await;
     assert!(why.contains("old copy"), "{why}");
     assert!(leader.watch_fatal().borrow().is_none());
-    assert!(cluster.write().await.index > index, "the others go on");
+    assert!(cluster.write().await.index > index, "the others continue");
     cluster.stop_all().await;
 }

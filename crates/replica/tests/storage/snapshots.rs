@@ -1,4 +1,4 @@
-//! A replica that is far behind is brought up by a snapshot; a damaged one is refused.
+//! Tests how a lagging replica catches up from a snapshot, and how damaged snapshots are handled.
 
 use std::fs;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ fn snapshots(cluster: &Cluster, id: NodeId) -> Vec<PathBuf> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_was_away_is_brought_up_by_a_snapshot_and_is_equal() {
+async fn lagging_replica_catches_up_from_snapshot() {
     let mut cluster = Cluster::start(3, small_log).await;
     let away = cluster.follower().await.node_id();
     cluster.stop(away).await;
@@ -30,25 +30,25 @@ async fn a_replica_that_was_away_is_brought_up_by_a_snapshot_and_is_equal() {
         last = cluster.write().await.index;
     }
     let leader = cluster.leader().await;
-    wait_for("a purge", || leader.status().purged.filter(|index| *index > 100)).await;
+    wait_for("the log to be purged", || leader.status().purged.filter(|index| *index > 100)).await;
     assert!(snapshots(&cluster, away).is_empty());
     let back = cluster.run(away).await.unwrap();
-    cluster.applied(last).await;
-    assert!(!snapshots(&cluster, away).is_empty(), "it came by a snapshot");
+    cluster.wait_until_applied(last).await;
+    assert!(!snapshots(&cluster, away).is_empty(), "the replica must have received a snapshot");
     assert_eq!(*back.kitchen(), *leader.kitchen());
-    assert!(back.events_after(1, 10).is_err(), "its ring starts at the snapshot, and says so");
+    assert!(back.events_after(1, 10).is_err(), "the ring starts at the snapshot");
     let next = cluster.write().await;
-    cluster.applied(next.index).await;
+    cluster.wait_until_applied(next.index).await;
     cluster.stop(away).await;
     let again = cluster.run(away).await.unwrap();
     assert!(again.applied_index() >= last);
-    cluster.applied(next.index).await;
+    cluster.wait_until_applied(next.index).await;
     assert_eq!(*again.kitchen(), *leader.kitchen());
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_damaged_snapshot_is_refused_and_leaves_no_file() {
+async fn damaged_snapshot_from_peer_is_rejected_and_removed() {
     let mut cluster = Cluster::start(1, small_log).await;
     cluster.write().await;
     let node = cluster.leader().await;
@@ -67,13 +67,13 @@ async fn a_damaged_snapshot_is_refused_and_leaves_no_file() {
     assert_eq!(response.status().as_u16(), 422);
     assert!(matches!(response.json::<Refused>().await.unwrap(), Refused::BadSnapshot { .. }));
     let files = fs::read_dir(cluster.dir(1).join("snapshots")).unwrap().count();
-    assert_eq!(files, 1, "only the good one is left");
+    assert_eq!(files, 1, "only the valid snapshot is left");
     cluster.write().await;
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_snapshot_that_was_damaged_on_disk_is_made_again() {
+async fn snapshot_damaged_on_disk_is_replaced() {
     let mut cluster = Cluster::start(1, small_log).await;
     for _ in 0..120 {
         cluster.write().await;
@@ -84,9 +84,10 @@ async fn a_snapshot_that_was_damaged_on_disk_is_made_again() {
     let mut bytes = fs::read(&path).unwrap();
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
-    fs::write(&path, bytes).unwrap();
+    fs::write(&path, &bytes).unwrap();
     cluster.run(1).await.unwrap();
     cluster.write().await;
-    wait_for("a new snapshot", || snapshots(&cluster, 1).pop()).await;
+    let is_replaced = || snapshots(&cluster, 1).pop().filter(|now| fs::read(now).is_ok_and(|content| content != bytes));
+    wait_for("a new snapshot", is_replaced).await;
     cluster.stop_all().await;
 }

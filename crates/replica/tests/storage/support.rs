@@ -1,4 +1,4 @@
-//! A cluster on loopback whose members can be stopped and started again on their disks and ports.
+//! A test cluster on the loopback interface. Its members can be stopped, and started again on the same disks and ports.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -14,27 +14,27 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-/// A replica that runs.
+/// A running replica.
 pub struct Member {
     pub node: RaftNode,
     stop: CancellationToken,
     server: JoinHandle<std::io::Result<()>>,
 }
 
-/// Disks and ports of a cluster, and the replicas that run now.
+/// The disks and ports of a cluster, and its running replicas.
 pub struct Cluster {
     dir: TempDir,
     addresses: BTreeMap<NodeId, SocketAddr>,
     pub running: BTreeMap<NodeId, Member>,
-    /// Members that can be killed run on a runtime of their own: it is to them what a process is.
+    /// The tokio runtimes of the members that can be killed. Each runtime stands in for the member's process.
     processes: BTreeMap<NodeId, Runtime>,
     pub tune: fn(&mut Options),
 }
 
 impl Cluster {
-    /// Reserves ports; nothing runs yet.
+    /// Reserves the ports. Does not start any replicas yet.
     pub async fn reserve(size: u64, tune: fn(&mut Options)) -> Self {
-        // RUST_LOG=openraft=info shows what Raft does; an error means that another test has set it up.
+        // Set RUST_LOG=openraft=info to see openraft's log messages. An error means that another test has already set up the subscriber.
         let _ = tracing_subscriber::fmt().with_env_filter(tracing_subscriber::EnvFilter::from_default_env()).try_init();
         let mut addresses = BTreeMap::new();
         let mut held = vec![];
@@ -47,7 +47,7 @@ impl Cluster {
         Self { dir: tempfile::tempdir().unwrap(), addresses, running, processes, tune }
     }
 
-    /// All members run, and one leads.
+    /// Starts all members, and waits until there is a leader.
     pub async fn start(size: u64, tune: fn(&mut Options)) -> Self {
         let mut cluster = Self::reserve(size, tune).await;
         for id in 1..=size {
@@ -57,8 +57,8 @@ impl Cluster {
         cluster
     }
 
-    /// These members alone found the cluster, and one leads.
-    pub async fn found<const N: usize>(&mut self, ids: [NodeId; N]) {
+    /// Starts a cluster with only these members, and waits until there is a leader.
+    pub async fn start_only<const N: usize>(&mut self, ids: [NodeId; N]) {
         for id in ids {
             let mut options = self.options(id);
             options.peers.retain(|peer, _| ids.contains(peer));
@@ -78,7 +78,7 @@ impl Cluster {
     pub fn options(&self, id: NodeId) -> Options {
         let peer = |(id, at): (&NodeId, &SocketAddr)| (*id, Peer { peer: at.to_string(), api: format!("api-of-{id}") });
         let mut options = Options::new("test", id, self.dir(id), self.addresses.iter().map(peer).collect());
-        // Generous for a machine that runs many tests at once; tests of speed set their own.
+        // Long timeouts, for machines that run many tests at the same time. Performance tests set their own values.
         (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (100, 400, 800);
         (self.tune)(&mut options);
         options
@@ -107,8 +107,8 @@ impl Cluster {
         Ok(node)
     }
 
-    /// Starts members that can be killed, and waits until one leads.
-    pub async fn start_mortal(size: u64, tune: fn(&mut Options)) -> Self {
+    /// Starts members that can be killed, and waits until there is a leader.
+    pub async fn start_killable(size: u64, tune: fn(&mut Options)) -> Self {
         let mut cluster = Self::reserve(size, tune).await;
         for id in 1..=size {
             let process = Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
@@ -119,15 +119,15 @@ impl Cluster {
         cluster
     }
 
-    /// Ends a member in the middle of whatever it does: its connections break, and nobody accepts new ones.
+    /// Kills a member without shutting it down: its connections break, and it does not accept new ones.
     pub fn kill(&mut self, id: NodeId) {
-        self.running.remove(&id).expect("it runs");
-        self.processes.remove(&id).expect("it can be killed").shutdown_background();
+        self.running.remove(&id).expect("the member is running");
+        self.processes.remove(&id).expect("the member can be killed").shutdown_background();
     }
 
-    /// Stops a member as a process does that is asked to end: database closed, port free.
+    /// Shuts a member down cleanly: closes its database and frees its port.
     pub async fn stop(&mut self, id: NodeId) {
-        let member = self.running.remove(&id).expect("it runs");
+        let member = self.running.remove(&id).expect("the member is running");
         member.node.shutdown().await;
         member.stop.cancel();
         member.server.abort();
@@ -145,7 +145,7 @@ impl Cluster {
         &self.running[&id].node
     }
 
-    /// The member that leads, once it has its majority.
+    /// Waits for a leader that a majority has recently acknowledged.
     pub async fn leader(&self) -> RaftNode {
         wait_for("a leader", || {
             let mut nodes = self.running.values().map(|member| &member.node);
@@ -154,7 +154,7 @@ impl Cluster {
         .await
     }
 
-    /// A running member that does not lead but knows who does.
+    /// Waits for a running follower that knows the leader.
     pub async fn follower(&self) -> RaftNode {
         let leader = self.leader().await.node_id();
         wait_for("a follower", || {
@@ -165,33 +165,33 @@ impl Cluster {
         .await
     }
 
-    /// Puts one entry into the log.
+    /// Appends one entry to the log.
     pub async fn write(&self) -> Proposed {
         let leader = self.leader().await;
         leader.propose(command(), None).await.unwrap()
     }
 
     /// Waits until every running member has applied `index`.
-    pub async fn applied(&self, index: u64) {
+    pub async fn wait_until_applied(&self, index: u64) {
         for member in self.running.values() {
-            wait_for("applied", || (member.node.applied_index() >= index).then_some(())).await;
+            wait_for("the entry to be applied", || (member.node.applied_index() >= index).then_some(())).await;
         }
     }
 }
 
-/// Any command: what the kitchen says to it does not matter here.
+/// Returns an arbitrary command. The kitchen's reply to it does not matter here.
 pub fn command() -> Command {
     Command::TakeCharge { node: 1, incarnation: 1, gap_measured: false, kitchen: String::new() }
 }
 
-/// The first Some that `condition` gives; fails after half a minute.
+/// Waits until `condition` returns Some, and returns the value. Fails after 30 seconds.
 pub async fn wait_for<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
     let given_up = Instant::now() + Duration::from_secs(30);
     loop {
         if let Some(value) = condition() {
             return value;
         }
-        assert!(Instant::now() < given_up, "waited in vain for: {what}");
+        assert!(Instant::now() < given_up, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }

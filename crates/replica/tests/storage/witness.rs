@@ -1,4 +1,4 @@
-//! Two replicas that may be in charge, and a witness: it votes, keeps the log, and leads for a moment when nobody else can.
+//! Tests a cluster with a witness and two other replicas. The witness votes, stores the log, and leads briefly when no other node can be elected.
 
 use std::time::{Duration, Instant};
 
@@ -13,8 +13,8 @@ fn with_witness(options: &mut Options) {
     options.witness = options.node_id == WITNESS;
 }
 
-/// What the layer above does on a node that leads and is on the sideline.
-async fn stand_by(node: RaftNode) {
+/// Hands leadership back whenever this node is the leader, as the controller does on sidelined nodes.
+async fn keep_handing_back(node: RaftNode) {
     loop {
         if node.is_leading() {
             node.hand_back().await;
@@ -23,9 +23,9 @@ async fn stand_by(node: RaftNode) {
     }
 }
 
-/// The node that leads and may be in charge.
-async fn in_charge(cluster: &Cluster) -> RaftNode {
-    wait_for("a leader that may be in charge", || {
+/// Waits for a leader that is allowed to take charge.
+async fn eligible_leader(cluster: &Cluster) -> RaftNode {
+    wait_for("a leader that is allowed to take charge", || {
         let mut nodes = cluster.running.values().map(|member| &member.node);
         let leads = |node: &&RaftNode| node.is_leading() && node.quorum_age_ms().is_some_and(|age| age < 300);
         nodes.find(|node| node.sideline().is_none() && leads(node)).cloned()
@@ -34,64 +34,64 @@ async fn in_charge(cluster: &Cluster) -> RaftNode {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_witness_votes_keeps_the_log_and_is_never_in_charge() {
+async fn witness_votes_but_never_takes_charge() {
     let mut cluster = Cluster::start(3, with_witness).await;
-    let stand_by = tokio::spawn(stand_by(cluster.node(WITNESS).clone()));
-    let first = in_charge(&cluster).await;
+    let hand_back = tokio::spawn(keep_handing_back(cluster.node(WITNESS).clone()));
+    let first = eligible_leader(&cluster).await;
     let index = first.propose(command(), None).await.unwrap().index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let witness = cluster.node(WITNESS).clone();
     assert_eq!(*witness.kitchen(), *first.kitchen());
     let known = || (first.sideline_of(WITNESS) == Some(Sideline::Witness)).then_some(());
-    wait_for("what the witness says of itself", known).await;
+    wait_for("the witness to announce its status", known).await;
     assert_eq!(first.transfer_leadership(Some(WITNESS)).await, Err(TransferError::OnSideline(WITNESS)));
     let second = first.transfer_leadership(None).await.unwrap();
-    assert_ne!(second, WITNESS, "it is handed to one that may be in charge");
+    assert_ne!(second, WITNESS, "leadership must go to a node that is allowed to take charge");
     assert_eq!(witness.take_charge(1).await, Err(ProposeError::NotLeader { leader: None }));
-    // Its vote alone lets the other take over.
+    // The remaining replica can take charge, because the witness votes for it.
     cluster.stop(second).await;
-    let third = in_charge(&cluster).await;
+    let third = eligible_leader(&cluster).await;
     assert!(third.take_charge(1).await.is_ok());
-    // Without the witness too, as long as both of the others are there.
+    // Without the witness, a node can take charge as long as both other replicas are running.
     cluster.run(second).await.unwrap();
-    stand_by.abort();
+    hand_back.abort();
     cluster.stop(WITNESS).await;
-    let leader = in_charge(&cluster).await;
+    let leader = eligible_leader(&cluster).await;
     assert!(leader.take_charge(1).await.is_ok());
-    assert!(leader.sideline_of(WITNESS).is_some(), "what it said last");
+    assert!(leader.sideline_of(WITNESS).is_some(), "the last announced status is remembered");
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_entry_that_only_the_witness_has_is_not_lost_with_the_leader() {
-    let took = only_the_witness_has_it(with_witness).await;
-    println!("in charge {took:?} after the start of the one that lacked entries");
+async fn witness_supplies_entries_that_restarted_node_lacks() {
+    let took = restart_node_lacking_entries(with_witness).await;
+    println!("the node that lacked entries became the leader {took:?} after its start");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a figure: it needs a quiet machine"]
-async fn the_witness_gives_what_it_alone_has_within_two_seconds() {
+#[ignore = "benchmark: needs a quiet machine"]
+async fn witness_supplies_missing_entries_within_two_seconds() {
     let mut times = vec![];
     for _ in 0..7 {
-        times.push(only_the_witness_has_it(with_witness_at_usual_speed).await);
+        times.push(restart_node_lacking_entries(with_witness_and_normal_timeouts).await);
     }
     times.sort();
-    println!("in charge after the start of the one that lacked entries: {times:?}");
+    println!("time until the node that lacked entries became the leader after its start: {times:?}");
     assert!(times[3] < Duration::from_secs(2));
 }
 
-fn with_witness_at_usual_speed(options: &mut Options) {
+fn with_witness_and_normal_timeouts(options: &mut Options) {
     with_witness(options);
     (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (50, 150, 300);
 }
 
-/// How long after its start the node that lacks entries was in charge.
-async fn only_the_witness_has_it(tune: fn(&mut Options)) -> Duration {
+/// Restarts a node that lacks entries, and returns how long it took until that node was the leader.
+async fn restart_node_lacking_entries(tune: fn(&mut Options)) -> Duration {
     let mut cluster = Cluster::start(3, tune).await;
-    let stand_by = tokio::spawn(stand_by(cluster.node(WITNESS).clone()));
-    let index = in_charge(&cluster).await.propose(command(), None).await.unwrap().index;
-    cluster.applied(index).await;
-    let old = in_charge(&cluster).await;
+    let hand_back = tokio::spawn(keep_handing_back(cluster.node(WITNESS).clone()));
+    let index = eligible_leader(&cluster).await.propose(command(), None).await.unwrap().index;
+    cluster.wait_until_applied(index).await;
+    let old = eligible_leader(&cluster).await;
     let other = 3 - old.node_id();
     cluster.stop(other).await;
     let mut last = 0;
@@ -101,28 +101,28 @@ async fn only_the_witness_has_it(tune: fn(&mut Options)) -> Duration {
     cluster.stop(old.node_id()).await;
     let start = Instant::now();
     let back = cluster.run(other).await.unwrap();
-    assert!(back.status().last_log < Some(last), "is this test blind?");
-    let leader = in_charge(&cluster).await;
+    assert!(back.status().last_log < Some(last), "the node must lack entries");
+    let leader = eligible_leader(&cluster).await;
     let took = start.elapsed();
     assert_eq!(leader.node_id(), other);
     let (_, index) = leader.take_charge(1).await.unwrap();
     assert!(index > last);
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     assert_eq!(*leader.kitchen(), *cluster.node(WITNESS).kitchen());
-    stand_by.abort();
+    hand_back.abort();
     cluster.stop_all().await;
     took
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_witness_leaves_elections_to_others_while_they_can_have_them() {
+async fn witness_leads_only_if_no_other_node_is_elected_in_time() {
     let mut cluster = Cluster::start(3, with_witness).await;
-    let stand_by = tokio::spawn(stand_by(cluster.node(WITNESS).clone()));
+    let hand_back = tokio::spawn(keep_handing_back(cluster.node(WITNESS).clone()));
     for _ in 0..3 {
-        let old = in_charge(&cluster).await;
+        let old = eligible_leader(&cluster).await;
         old.propose(command(), None).await.unwrap();
         let index = old.applied_index();
-        cluster.applied(index).await;
+        cluster.wait_until_applied(index).await;
         let mut leaders = cluster.node(WITNESS).watch_status();
         let patience = Duration::from_millis(3 * old.options().election_max_ms);
         cluster.stop(old.node_id()).await;
@@ -131,13 +131,13 @@ async fn a_witness_leaves_elections_to_others_while_they_can_have_them() {
             let led = leaders.wait_for(|s| s.leader.as_ref().is_some_and(|l| l.node == WITNESS)).await.is_ok();
             (led, stopped.elapsed())
         });
-        let new = in_charge(&cluster).await;
+        let new = eligible_leader(&cluster).await;
         if led.is_finished() {
-            // The other one had the time for an election, and was too slow on a machine with other work.
+            // The other replica had enough time for an election, but was too slow on a busy machine.
             let (_, after) = led.await.unwrap();
             assert!(
                 after + Duration::from_millis(500) > patience,
-                "the witness led after {after:?}, and nobody needed it"
+                "the witness led after {after:?}, although it was not needed"
             );
         } else {
             led.abort();
@@ -145,23 +145,23 @@ async fn a_witness_leaves_elections_to_others_while_they_can_have_them() {
         assert_ne!(new.node_id(), old.node_id());
         cluster.run(old.node_id()).await.unwrap();
     }
-    stand_by.abort();
+    hand_back.abort();
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn maintenance_survives_a_restart_and_is_refused_where_nobody_else_could_be_in_charge() {
+async fn maintenance_is_refused_for_last_node_that_can_take_charge() {
     let mut cluster = Cluster::start(3, with_witness).await;
-    let leader = in_charge(&cluster).await;
+    let leader = eligible_leader(&cluster).await;
     let index = leader.propose(command(), None).await.unwrap().index;
-    cluster.applied(index).await;
+    cluster.wait_until_applied(index).await;
     let other = 3 - leader.node_id();
-    wait_for("the witness, known", || leader.sideline_of(WITNESS).map(drop)).await;
+    wait_for("the witness to announce its status", || leader.sideline_of(WITNESS).map(drop)).await;
     leader.set_maintenance(other, true).await.unwrap();
     leader.set_maintenance(other, true).await.unwrap();
     assert_eq!(cluster.node(other).sideline(), Some(Sideline::Maintenance));
-    wait_for("the word of it", || leader.sideline_of(other).map(drop)).await;
-    wait_for("the word of it at the witness", || cluster.node(WITNESS).sideline_of(other).map(drop)).await;
+    wait_for("the leader to learn of the maintenance", || leader.sideline_of(other).map(drop)).await;
+    wait_for("the witness to learn of the maintenance", || cluster.node(WITNESS).sideline_of(other).map(drop)).await;
     let refused = leader.set_maintenance(leader.node_id(), true).await;
     assert_eq!(refused, Err(MemberError::NobodyElse(leader.node_id())));
     assert_eq!(leader.transfer_leadership(None).await, Err(TransferError::Nobody));
@@ -169,12 +169,13 @@ async fn maintenance_survives_a_restart_and_is_refused_where_nobody_else_could_b
     let back = cluster.run(other).await.unwrap();
     assert_eq!(back.sideline(), Some(Sideline::Maintenance));
     assert!(matches!(leader.set_maintenance(9, true).await, Err(MemberError::Refused(_))));
-    wait_for("the end of the maintenance", || back.leader().map(drop)).await;
+    wait_for("the restarted node to learn who leads", || back.leader().map(drop)).await;
     leader.set_maintenance(other, false).await.unwrap();
     assert_eq!(back.sideline(), None);
-    wait_for("the word of it", || leader.sideline_of(other).is_none().then_some(())).await;
+    wait_for("the leader to learn that the maintenance is over", || leader.sideline_of(other).is_none().then_some(()))
+        .await;
     leader.set_maintenance(leader.node_id(), true).await.unwrap();
     leader.hand_back().await;
-    assert_eq!(in_charge(&cluster).await.node_id(), other);
+    assert_eq!(eligible_leader(&cluster).await.node_id(), other);
     cluster.stop_all().await;
 }

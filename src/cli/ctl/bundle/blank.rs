@@ -1,62 +1,62 @@
-//! Takes secrets out of what goes to others: out of configurations by the names of their keys, and out of every text by their form.
+//! Removes secrets from diagnostics: the values of secret settings from configurations, and API tokens from any text.
 
 use toml::{Table, Value};
 
-/// What stands in the place of a secret.
-pub const BLANKED: &str = "(blanked)";
-/// What a token of the API begins with, and how many digits follow.
+/// Replacement for a secret.
+pub const REDACTED: &str = "(redacted)";
+/// Prefix of an API token. At least `TOKEN_DIGITS` hexadecimal digits follow.
 const TOKEN_PREFIX: &str = "brigade_";
 const TOKEN_DIGITS: usize = 64;
-/// Parts of the names of keys whose values are nobody else's.
+/// A value is secret if the name of its key contains one of these words.
 const SECRET_NAMES: [&str; 5] = ["password", "token", "secret", "key", "authorization"];
 
-/// A configuration without its secrets, and without its comments, as those may hold some. Err: it is not understood, and stays out.
+/// Returns a configuration without secrets. Removes comments too, because they may contain secrets. Fails if the text is not valid TOML.
 pub fn configuration(text: &str) -> Result<String, String> {
     let mut table: Table = toml::from_str(text).map_err(|error| error.message().to_owned())?;
-    blank_table(&mut table);
+    redact_table(&mut table);
     toml::to_string(&table).map_err(|error| error.to_string())
 }
 
-fn blank_table(table: &mut Table) {
+fn redact_table(table: &mut Table) {
     for (name, value) in table.iter_mut() {
         let name = name.to_ascii_lowercase();
-        // Where a secret lies is none.
+        // The path of a file that contains a secret is not secret itself.
         let is_secret = SECRET_NAMES.iter().any(|part| name.contains(part)) && !name.ends_with("_file");
-        blank_value(value, is_secret);
+        redact_value(value, is_secret);
     }
 }
 
-fn blank_value(value: &mut Value, is_secret: bool) {
+fn redact_value(value: &mut Value, is_secret: bool) {
     match value {
-        Value::Table(table) => blank_table(table),
-        Value::Array(values) => values.iter_mut().for_each(|value| blank_value(value, is_secret)),
-        other if is_secret => *other = Value::from(BLANKED),
+        Value::Table(table) => redact_table(table),
+        Value::Array(values) => values.iter_mut().for_each(|value| redact_value(value, is_secret)),
+        other if is_secret => *other = Value::from(REDACTED),
         Value::String(text) => *text = without_user(text),
         Value::Integer(_) | Value::Float(_) | Value::Boolean(_) | Value::Datetime(_) => {}
     }
 }
 
-/// A URL without the user and password in front of its host.
+/// Removes the user and password from a URL.
 fn without_user(text: &str) -> String {
     let Some((scheme, rest)) = text.split_once("://") else { return text.to_owned() };
     let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
-    let host = rest[..end].rsplit_once('@').map(|(_, host)| format!("{BLANKED}@{host}"));
+    let host = rest[..end].rsplit_once('@').map(|(_, host)| format!("{REDACTED}@{host}"));
     host.map_or_else(|| text.to_owned(), |host| format!("{scheme}://{host}{}", &rest[end..]))
 }
 
-/// A text without anything that looks like a token, and without this one.
+/// Removes `token`, and everything that looks like an API token.
 pub fn text(text: &str, token: Option<&str>) -> String {
-    let mut blanked = String::with_capacity(text.len());
+    let mut redacted = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find(TOKEN_PREFIX) {
         let behind = at + TOKEN_PREFIX.len();
         let digits = rest[behind..].bytes().take_while(u8::is_ascii_hexdigit).count();
-        blanked.push_str(&rest[..at]);
-        blanked.push_str(if digits >= TOKEN_DIGITS { BLANKED } else { &rest[at..behind + digits] });
+        redacted.push_str(&rest[..at]);
+        redacted.push_str(if digits >= TOKEN_DIGITS { REDACTED } else { &rest[at..behind + digits] });
         rest = &rest[behind + digits..];
     }
-    blanked.push_str(rest);
-    token.filter(|token| !token.is_empty()).map_or(blanked.clone(), |token| blanked.replace(token, BLANKED))
+    redacted.push_str(rest);
+    token.filter(|token| !token.is_empty()).map_or(redacted.clone(), |token| redacted.replace(token, REDACTED))
 }
 
 #[cfg(test)]
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_configuration_keeps_what_explains_and_loses_what_opens() {
+    fn only_secrets_are_removed_from_configuration() {
         let text = r#"
             kitchen = "k1"   # the password is hunter2
             brokers = ["mqtt://ann:hunter2@10.0.0.11:1883"]
@@ -78,8 +78,8 @@ mod tests {
             [raft]
             heartbeat_ms = 50
         "#;
-        let blanked = configuration(text).unwrap();
-        assert!(!blanked.contains("hunter2"), "{blanked}");
+        let redacted = configuration(text).unwrap();
+        assert!(!redacted.contains("hunter2"), "{redacted}");
         for kept in [
             "\"controller\"",
             "/etc/token",
@@ -88,16 +88,16 @@ mod tests {
             "https://backend:8000/a@b",
             "@collector/v1?y=1",
         ] {
-            assert!(blanked.contains(kept), "{kept}: {blanked}");
+            assert!(redacted.contains(kept), "{kept}: {redacted}");
         }
-        assert!(configuration("password = hunter2").is_err(), "what is not understood stays out");
+        assert!(configuration("password = hunter2").is_err(), "invalid TOML is rejected");
     }
 
     #[test]
-    fn tokens_are_found_by_their_form_and_metrics_are_left_alone() {
+    fn only_tokens_are_removed_from_text() {
         let token = format!("brigade_{}", "ab".repeat(32));
         let said = format!("brigade_orders_open 3\nsomebody pasted {token}, and my-own-token\nbrigade_");
-        let blanked = text(&said, Some("my-own-token"));
-        assert_eq!(blanked, "brigade_orders_open 3\nsomebody pasted (blanked), and (blanked)\nbrigade_");
+        let redacted = text(&said, Some("my-own-token"));
+        assert_eq!(redacted, "brigade_orders_open 3\nsomebody pasted (redacted), and (redacted)\nbrigade_");
     }
 }

@@ -1,7 +1,7 @@
-//! `brigade ctl debug-bundle`: one archive with what somebody needs who shall find out what happened in a kitchen, and no secret.
+//! `brigade ctl debug-bundle`: collects diagnostics from all replicas into one archive, without secrets.
 //!
-//! Each replica is asked for itself (`consistency=stale`), as what they disagree about is what matters. One that does not answer is noted
-//! with the reason.
+//! Each replica is asked for its own view (`consistency=stale`), because differences between replicas matter. If a replica does not
+//! respond, the archive contains the reason.
 
 mod blank;
 
@@ -23,16 +23,16 @@ use super::table::pairs;
 use super::{Failure, Out, Session, text};
 use crate::web::rfc3339;
 
-/// How long one answer may take.
+/// Timeout for each request.
 const LIMIT: Duration = Duration::from_secs(10);
-/// So many log indices back go events and lines of the log; a page of the API holds so many.
+/// Number of the latest Raft log entries whose events are collected. It equals the API's page size.
 const BACK: u64 = 1_000;
 
-/// How a replica sees the cluster.
+/// A replica's view of the cluster.
 const CLUSTER: &str = "cluster.json";
 
-/// What each replica is asked, and the file that its answer becomes. `AFTER` is a log index.
-const QUESTIONS: [(&str, &str); 17] = [
+/// Files in the archive, each with the request that provides its content. `AFTER` is replaced by a log index.
+const REQUESTS: [(&str, &str); 17] = [
     ("livez.txt", "/livez"),
     ("readyz.json", "/readyz"),
     (CLUSTER, "/v1/cluster"),
@@ -52,37 +52,36 @@ const QUESTIONS: [(&str, &str); 17] = [
     ("events.json", "/v1/events?wait=0&limit=1000&after=AFTER"),
 ];
 
-/// What goes into the archive, and where it goes.
 #[derive(Clone, Debug, Args)]
 pub struct DebugBundle {
-    /// The archive; by default brigade-KITCHEN-TIME.tar.gz, here.
+    /// Write the archive to this file. [default: brigade-KITCHEN-TIME.tar.gz in the current directory]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// A node's configuration, put in without its secrets; repeatable.
+    /// Include this node configuration without its secrets; repeatable.
     #[arg(long = "config", value_name = "FILE")]
     configs: Vec<PathBuf>,
 }
 
-/// A file of the archive.
+/// Name and content of a file in the archive.
 type File = (String, String);
 
-/// What one replica said.
+/// Responses from one replica.
 struct Replica {
     url: String,
     files: Vec<File>,
-    /// What it did not answer, and why.
+    /// Files that could not be fetched, and the reasons.
     missing: Vec<(&'static str, String)>,
 }
 
-/// Gathers, writes, and says where it is.
+/// Collects the diagnostics, writes the archive and prints its path.
 pub async fn run(session: &Session, bundle: &DebugBundle, out: Out<'_>) -> Result<(), Failure> {
-    let (urls, nobody) = match session.client.get("/v1/cluster").await {
+    let (urls, unreachable) = match session.client.get("/v1/cluster").await {
         Ok(cluster) => (members(session.client.urls(), &cluster), None),
-        // Who reaches nobody has the more to explain.
+        // An archive is useful even if no replica is reachable: it contains the reasons.
         Err(failure @ Failure::Unreachable { .. }) => (session.client.urls().to_vec(), Some(failure)),
         Err(failure) => return Err(failure),
     };
-    let replicas = once(join_all(urls.iter().map(|url| ask(&session.client, url))).await);
+    let replicas = remove_duplicates(join_all(urls.iter().map(|url| ask(&session.client, url))).await);
     let (now, wall) = (now_ms(), rfc3339(now_ms()));
     let mut files: Vec<File> = Vec::new();
     for path in &bundle.configs {
@@ -101,10 +100,10 @@ pub async fn run(session: &Session, bundle: &DebugBundle, out: Out<'_>) -> Resul
     let bytes = bytes.map_err(|why| Failure::File { path: path.clone(), why })?;
     let answer = json!({ "file": path, "bytes": bytes, "files": files.len(), "replicas": about["replicas"] });
     session.print(out, &answer, shown)?;
-    nobody.map_or(Ok(()), Err)
+    unreachable.map_or(Ok(()), Err)
 }
 
-/// The replicas that were named, and the other members.
+/// Returns the URLs in `named`, followed by those of all other members.
 pub fn members(named: &[String], cluster: &Value) -> Vec<String> {
     let scheme = named[0].split_once("://").map_or("http", |(scheme, _)| scheme);
     let addresses = cluster["members"].as_array().into_iter().flatten().filter_map(|member| member["api"].as_str());
@@ -113,15 +112,15 @@ pub fn members(named: &[String], cluster: &Value) -> Vec<String> {
     named.iter().cloned().chain(others).collect()
 }
 
-/// A replica that was reached by two names stands there once.
-fn once(replicas: Vec<Replica>) -> Vec<Replica> {
+/// Removes duplicate responses from replicas that were reached at more than one address.
+fn remove_duplicates(replicas: Vec<Replica>) -> Vec<Replica> {
     let mut nodes = BTreeSet::new();
     let is_new = |replica: &Replica| replica.cluster()["seen_by"].as_u64().is_none_or(|node| nodes.insert(node));
     replicas.into_iter().filter(is_new).collect()
 }
 
 impl Replica {
-    /// What it says of the cluster; null without a word.
+    /// Returns the replica's view of the cluster, or null if it is missing.
     fn cluster(&self) -> Value {
         let file = self.files.iter().find(|(name, _)| name == CLUSTER);
         file.and_then(|(_, text)| serde_json::from_str(text).ok()).unwrap_or_default()
@@ -131,7 +130,7 @@ impl Replica {
 async fn ask(client: &Client, url: &str) -> Replica {
     let mut replica = Replica { url: url.to_owned(), files: Vec::new(), missing: Vec::new() };
     let mut after = 0;
-    for (name, path) in QUESTIONS {
+    for (name, path) in REQUESTS {
         match client.read(url, &path.replace("AFTER", &after.to_string()), LIMIT).await {
             Ok(text) => {
                 replica.files.push((name.to_owned(), text));
@@ -141,7 +140,7 @@ async fn ask(client: &Client, url: &str) -> Replica {
             }
             Err(why) => {
                 replica.missing.push((name, why));
-                // One that does not answer at all is not waited for again and again.
+                // Do not wait for further timeouts if the first request fails.
                 if replica.files.is_empty() {
                     break;
                 }
@@ -155,11 +154,11 @@ fn configuration(path: &Path, number: usize) -> Result<File, Failure> {
     let text = std::fs::read_to_string(path).map_err(|why| Failure::File { path: path.to_owned(), why })?;
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let text = blank::configuration(&text)
-        .unwrap_or_else(|why| format!("# It was left out: it can't be understood, and may hold secrets. {why}\n"));
+        .unwrap_or_else(|why| format!("# Left out: secrets can only be removed from valid TOML. {why}\n"));
     Ok((format!("config/{number}-{name}"), text))
 }
 
-/// What is in the archive, and what is missing.
+/// Describes the archive: its replicas, and their missing files.
 fn about(wall: &str, replicas: &[Replica]) -> Value {
     let replica = |replica: &Replica| {
         let missing: Vec<Value> =
@@ -170,7 +169,7 @@ fn about(wall: &str, replicas: &[Replica]) -> Value {
     json!({ "made_at": wall, "made_by": concat!("brigade ctl ", env!("CARGO_PKG_VERSION")), "replicas": replicas })
 }
 
-/// A replica's folder: `10.0.0.11_7400`.
+/// Returns the name of a replica's directory in the archive, for example `10.0.0.11_7400`.
 fn folder(url: &str) -> String {
     let address = url.split_once("://").map_or(url, |(_, address)| address);
     address.chars().map(|c| if c.is_ascii_alphanumeric() || "._-".contains(c) { c } else { '_' }).collect()
@@ -195,7 +194,8 @@ fn archive(files: &[File], now_s: u64) -> io::Result<Vec<u8>> {
     tar.into_inner()?.finish()
 }
 
-/// For its owner alone: it names orders and people. Nothing that is there is overwritten.
+/// Writes the archive. Only the file's owner can read it, because it contains order IDs and people's names. Existing files are not
+/// overwritten.
 fn write(path: &Path, archive: &[u8]) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
     file.write_all(archive)?;
@@ -217,6 +217,6 @@ fn shown(answer: &Value) -> String {
             .map_or(String::new(), |first| format!("; {} missing: {}", missing.len(), text(first, "/why")));
         lines.push(("replica", format!("{}: {} files{why}", text(replica, "/url"), replica["files"])));
     }
-    lines.push(("note", "tokens, passwords and keys are not in it; orders and the names of who acted are".to_owned()));
+    lines.push(("note", "tokens, passwords and keys were removed; order IDs and people's names remain".to_owned()));
     pairs(&lines)
 }

@@ -1,5 +1,5 @@
-//! What a device is given: a folder with its configuration, key included, and whom it trusts. The configuration is a line file of one
-//! device, so that `brigade device --line` runs with what a real device gets.
+//! Writes a device's directory, which contains the device's configuration and key, and the CA certificate to trust. The configuration is a
+//! line file with a single device, so a real device and `brigade device --line` can use the same file.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -12,21 +12,21 @@ use crate::tls::CA;
 
 use super::{Enrol, Failure, at};
 
-/// The configuration in the device's folder.
+/// Name of the configuration file in the device's directory.
 pub const FILE: &str = "device.toml";
 
-/// Where a device's files are.
+/// Returns the path of a device's directory.
 pub fn folder(dir: &Path, id: &str) -> PathBuf {
     dir.join("devices").join(id)
 }
 
-/// The key in the device's configuration; None without one.
+/// Returns the key in the device's configuration, if there is one.
 pub fn known_key(dir: &Path, id: &str) -> Option<String> {
     let line = Line::load(&folder(dir, id).join(FILE)).ok()?;
     line.devices.into_iter().find(|device| device.id.as_str() == id)?.key
 }
 
-/// Writes the device's folder. `ca` is the text of who signs the brokers' certificates.
+/// Writes the device's directory. `ca` is the certificate (PEM) of the CA that signs the brokers' certificates.
 pub fn write(enrol: &Enrol, id: &str, config: &Config, ca: Option<&str>, key: &str) -> Result<PathBuf, Failure> {
     let folder = folder(&enrol.dir, id);
     std::fs::create_dir_all(&folder).map_err(at(&folder))?;
@@ -41,10 +41,10 @@ pub fn write(enrol: &Enrol, id: &str, config: &Config, ca: Option<&str>, key: &s
 
 fn text(enrol: &Enrol, id: &str, config: &Config, has_ca: bool, key: &str) -> String {
     let mut text = format!(
-        "# Device {id} of kitchen {}. At the brokers its user name is its id, its password the key.\n",
+        "# Device {id} of kitchen {}. It logs in to the brokers with its ID as the user name and the key as the password.\n",
         config.kitchen
     );
-    // Ids and keys need no escapes.
+    // IDs and keys need no escaping.
     let mut put = |line: String| writeln!(text, "{line}").expect("a String can be written");
     put(format!("kitchen = \"{}\"", config.kitchen));
     put(format!("brokers = {}", toml::Value::from(config.brokers.clone())));

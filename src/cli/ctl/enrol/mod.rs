@@ -1,7 +1,8 @@
-//! `brigade ctl devices enrol`: who may speak at the kitchen's brokers. It writes files and asks no replica: mosquitto's password file, rules
-//! and configuration, the controllers' password, and for each device a folder with its key.
+//! `brigade ctl devices enrol`: gives devices access to the kitchen's brokers. It only writes files, and does not contact any replica. The
+//! files are mosquitto's password file, access rules and configuration, the controllers' password, and a directory for each device with its
+//! key.
 //!
-//! Enrolled is not adopted: an enrolled device may speak, an adopted one gets work.
+//! Enrolment is not adoption: an enrolled device can connect to the brokers, and an adopted device is given work.
 
 mod firmware;
 mod passwords;
@@ -20,63 +21,60 @@ use crate::protocol::{DeviceId, Id, Lane};
 use crate::{files, secret};
 use passwords::Passwords;
 
-/// Files in the folder, under the names that the brokers' machines have them by.
+/// Files in the directory. They have the same names on the brokers' machines.
 const PASSWORDS: &str = "brigade.passwd";
 const RULES: &str = "brigade.acl";
 const CONFIGURATION: &str = "brigade.conf";
-/// The controllers' password, for `broker_user.password_file` of every node.
+/// File with the controllers' password, for `broker_user.password_file` in every node's configuration.
 const CONTROLLER: &str = "controller-password";
-/// The controllers' user name, where the configuration names none.
+/// User name of the controllers if the configuration has none.
 const CONTROLLER_USER: &str = "controller";
-/// Ids that are words of the topics: a device of such a name would speak as somebody else.
-const NO_DEVICES: [&str; 2] = ["all", "ctl"];
+/// IDs that have a special meaning in MQTT topics. A device with such an ID could impersonate another participant.
+const RESERVED_IDS: [&str; 2] = ["all", "ctl"];
 
-/// Who is enrolled, and for which kitchen.
 #[derive(Clone, Debug, Args)]
 pub struct Enrol {
-    /// The device: its id is its user name.
+    /// Device ID, also used as the device's MQTT user name.
     #[arg(required_unless_present = "controller")]
     id: Option<DeviceId>,
-    /// The configuration of any node of the kitchen: it names kitchen and brokers.
+    /// Read the kitchen's name and brokers from any node's configuration (TOML).
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Where the files are, or shall be.
+    /// Write the files to this directory (created if missing).
     #[arg(long, value_name = "DIR", default_value = "mosquitto")]
     dir: PathBuf,
-    /// Where mosquitto's files will lie on the brokers' machines.
+    /// Set the directory of mosquitto's files on the brokers' machines.
     #[arg(long, value_name = "DIR", default_value = "/etc/mosquitto")]
     broker_dir: PathBuf,
-    /// What it is.
+    /// Set the kind of device.
     #[arg(long, value_enum, required_unless_present = "controller")]
     kind: Option<Kind>,
-    /// Its grippers, slots or views; 0 alone if none is named.
+    /// List the device's grippers, slots or views by number, separated by commas, such as 0,1. [default: 0]
     #[arg(long = "lane", value_name = "NUMBER", value_delimiter = ',')]
     lanes: Vec<Lane>,
-    /// A camera: which stages it judges.
+    /// Set the stages that the camera inspects, separated by commas.
     #[arg(long = "stage", value_name = "ID", value_delimiter = ',')]
     stages: Vec<Id>,
-    /// Where it stands.
+    /// Set the device's zone.
     #[arg(long, value_name = "ID")]
     zone: Option<Id>,
-    /// Draw another key: the one of before is good no longer.
+    /// Create a new key, and invalidate the old key.
     #[arg(long)]
     rotate: bool,
-    /// The controllers' own user, in place of a device.
+    /// Enrol the controllers instead of a device.
     #[arg(long, conflicts_with_all = ["id", "kind", "lanes", "stages", "zone"])]
     controller: bool,
 }
 
-/// Who is let in no longer.
 #[derive(Clone, Debug, Args)]
 pub struct Unenrol {
-    /// The device.
+    /// Device ID.
     id: DeviceId,
-    /// Where the files are.
+    /// Change the files in this directory.
     #[arg(long, value_name = "DIR", default_value = "mosquitto")]
     dir: PathBuf,
 }
 
-/// What a device is.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Kind {
     /// Makes pizzas and puts them into ovens
@@ -85,11 +83,11 @@ pub enum Kind {
     /// Takes pizzas out of ovens and finishes them
     #[value(name = "robot.after_oven")]
     AfterOven,
-    /// Bakes
+    /// Bakes pizzas
     Oven,
-    /// Judges
+    /// Inspects pizzas
     Camera,
-    /// People at a tablet
+    /// A person with a tablet
     Human,
 }
 
@@ -105,7 +103,7 @@ impl Kind {
     }
 }
 
-/// Enrols a device, or the controllers; again, it brings the files up to date and keeps the keys.
+/// Enrols a device or the controllers. Repeating this updates the files but keeps the keys.
 pub fn enrol(session: &Session, enrol: &Enrol, out: Out<'_>) -> Result<(), Failure> {
     let config = Config::read(&enrol.config).map_err(|why| Failure::Enrol(why.to_string()))?;
     let controller = config.broker_user.as_ref().map_or(CONTROLLER_USER, |user| user.name.as_str());
@@ -115,14 +113,14 @@ pub fn enrol(session: &Session, enrol: &Enrol, out: Out<'_>) -> Result<(), Failu
     std::fs::create_dir_all(&enrol.dir).map_err(at(&enrol.dir))?;
     let path = enrol.dir.join(PASSWORDS);
     let mut passwords = Passwords::read(&path).map_err(at(&path))?;
-    // Keys are on the disk before the passwords that are made of them: a crash between the two locks nobody out.
-    let mut is_new = controllers(enrol, &mut passwords, controller)?;
+    // Write the keys before the passwords derived from them, so that a crash between the two steps does not lock out a device.
+    let mut is_new = set_controller_password(enrol, &mut passwords, controller)?;
     let mut folder = None;
     if let Some(id) = &enrol.id {
         let known = firmware::known_key(&enrol.dir, id.as_str());
         let key = known.filter(|_| !enrol.rotate);
         is_new = key.is_none();
-        let key = key.map_or_else(|| draw(enrol, id, &passwords), Ok)?;
+        let key = key.map_or_else(|| create_key(enrol, id, &passwords), Ok)?;
         folder = Some(firmware::write(enrol, id.as_str(), &config, ca.as_deref(), &key)?);
         passwords.set(id.as_str(), &key);
     }
@@ -138,7 +136,7 @@ pub fn enrol(session: &Session, enrol: &Enrol, out: Out<'_>) -> Result<(), Failu
     session.print(out, &answer, enrolled)
 }
 
-/// Takes a device's password away, and its key.
+/// Removes a device's password and key.
 pub fn unenrol(session: &Session, unenrol: &Unenrol, out: Out<'_>) -> Result<(), Failure> {
     let (id, path) = (unenrol.id.as_str(), unenrol.dir.join(PASSWORDS));
     let mut passwords = Passwords::read(&path).map_err(at(&path))?;
@@ -159,35 +157,37 @@ pub fn unenrol(session: &Session, unenrol: &Unenrol, out: Out<'_>) -> Result<(),
 fn check_names(enrol: &Enrol, user: &str, controller: &str) -> Result<(), Failure> {
     let no = |why: String| Err(Failure::Enrol(why));
     match user {
-        _ if controller.contains(':') => {
-            no(format!("broker_user.name is {controller:?}: mosquitto takes no colon in a user's name"))
-        }
+        _ if controller.contains(':') => no(format!(
+            "broker_user.name is {controller:?}, but mosquitto does not allow colons in user names: choose another name"
+        )),
         _ if user.contains(':') => {
-            no(format!("{user} can't be a user of mosquitto, which takes no colon in a user's name: use another id"))
+            no(format!("mosquitto does not allow colons in user names, such as {user}: use another ID"))
         }
-        _ if NO_DEVICES.contains(&user) => no(format!("{user} is a word of the protocol's topics: use another id")),
+        _ if RESERVED_IDS.contains(&user) => {
+            no(format!("{user} is reserved for the protocol's topics: use another ID"))
+        }
         _ if enrol.id.is_some() && user == controller => {
-            no(format!("{user} is the controllers' user (broker_user.name): use another id"))
+            no(format!("{user} is the controllers' user name (broker_user.name): use another ID"))
         }
         _ => Ok(()),
     }
 }
 
-/// The text of who signs the brokers' certificates, where they speak TLS.
+/// Returns the certificate (PEM) of the CA that signs the brokers' certificates. None if the brokers do not use TLS.
 fn authority(session: &Session, config: &Config) -> Result<Option<String>, Failure> {
     if !config.brokers.iter().any(|url| url.starts_with("mqtts://")) {
         return Ok(None);
     }
     let Some(path) = &session.ca else {
-        let why =
-            "the brokers speak TLS: name who signs their certificates, for the device to trust, with --ca certs/ca.pem";
+        let why = "the brokers use TLS, so the device needs their CA certificate: add --ca certs/ca.pem";
         return Err(Failure::Enrol(why.to_owned()));
     };
     std::fs::read_to_string(path).map(Some).map_err(at(path))
 }
 
-/// The controllers' password: drawn once, and again when it is asked for. One that is not ours stays. Whether it was drawn.
-fn controllers(enrol: &Enrol, passwords: &mut Passwords, user: &str) -> Result<bool, Failure> {
+/// Sets the controllers' password, and returns whether it is new. A password that this command did not create is kept unless `--rotate` is
+/// given.
+fn set_controller_password(enrol: &Enrol, passwords: &mut Passwords, user: &str) -> Result<bool, Failure> {
     let (path, rotates) = (enrol.dir.join(CONTROLLER), enrol.controller && enrol.rotate);
     let known = std::fs::read_to_string(&path).ok().filter(|_| !rotates);
     if known.is_none() && passwords.has(user) && !rotates {
@@ -201,23 +201,23 @@ fn controllers(enrol: &Enrol, passwords: &mut Passwords, user: &str) -> Result<b
     Ok(known.is_none())
 }
 
-/// A key for a device that has none here.
-fn draw(enrol: &Enrol, id: &DeviceId, passwords: &Passwords) -> Result<String, Failure> {
+/// Creates a key. Fails if the device has a password but its key is not in the directory, unless `--rotate` is given.
+fn create_key(enrol: &Enrol, id: &DeviceId, passwords: &Passwords) -> Result<String, Failure> {
     if passwords.has(id.as_str()) && !enrol.rotate {
-        let why = format!("{id} has a password, and its key is not here (any more): --rotate draws another");
+        let why = format!("{id} has a password, but its key is not in this directory: create a new key with --rotate");
         return Err(Failure::Enrol(why));
     }
     Ok(secret::draw(""))
 }
 
-/// What became of a file that an operator may have changed.
+/// Result of writing a file that an operator may have changed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Written {
-    /// It was not there.
+    /// The file did not exist and was written.
     New,
-    /// It was there, and is what it would be.
+    /// The file exists and has the same text.
     Same,
-    /// It was there, and is something else: it stays.
+    /// The file exists with a different text, and is kept.
     Differs,
 }
 
@@ -250,26 +250,32 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> Failure + use<> {
 
 fn enrolled(a: &Value) -> String {
     let (user, dir) = (text(a, "/user"), text(a, "/dir"));
-    let key = if a["key"] == "new" { "is new" } else { "stays" };
+    let key = if a["key"] == "new" { "is new" } else { "was kept" };
     let mut lines = vec![
         ("enrolled", format!("{user} in kitchen {}; its key {key}", text(a, "/kitchen"))),
-        ("nodes", format!("broker_user.password_file is {dir}/{CONTROLLER}, on each node's machine")),
+        ("nodes", format!("copy {dir}/{CONTROLLER} to each node, and set broker_user.password_file to its path")),
         (
             "brokers",
             format!(
-                "{PASSWORDS}, {RULES} and {CONFIGURATION} of {dir} go to {} on each broker's machine",
+                "copy {PASSWORDS}, {RULES} and {CONFIGURATION} from {dir} to {} on each broker's machine",
                 text(a, "/broker_dir")
             ),
         ),
     ];
     if a["device_dir"].is_string() {
-        lines.insert(1, ("device", format!("it gets {}: its configuration, with the key", text(a, "/device_dir"))));
+        lines.insert(
+            1,
+            (
+                "device",
+                format!("copy {} to the device: it contains the configuration and the key", text(a, "/device_dir")),
+            ),
+        );
     }
     for (file, member) in [(RULES, "/rules"), (CONFIGURATION, "/configuration")] {
         if a.pointer(member).is_some_and(|word| word == "differs") {
             lines.push((
                 "note",
-                format!("{file} is not as this command would write it, and stays: remove it to have it written anew"),
+                format!("{file} was edited and is kept: to replace it, delete it and run this command again"),
             ));
         }
     }
@@ -277,20 +283,20 @@ fn enrolled(a: &Value) -> String {
     pairs(&lines)
 }
 
-/// What a broker must be told, and when.
+/// Describes whether mosquitto must be reloaded or restarted.
 fn reload(a: &Value) -> String {
     match (a["restart"] == true, a["reload"] == true) {
-        (true, _) => format!("its configuration is new: once {CONFIGURATION} is in its place, start it anew"),
-        (false, true) => "once the files are in their place, reload it on each machine (SIGHUP; systemctl reload mosquitto). It goes on, and ends the connections of keys that are good no longer".to_owned(),
-        (false, false) => "nothing changed for it: no reload is needed".to_owned(),
+        (true, _) => format!("once {CONFIGURATION} is in place, restart mosquitto to load it"),
+        (false, true) => "once the files are in place, reload mosquitto on each machine (systemctl reload mosquitto, or SIGHUP). It keeps running, but closes connections whose keys are no longer valid".to_owned(),
+        (false, false) => "unchanged: no reload is needed".to_owned(),
     }
 }
 
 fn unenrolled(a: &Value) -> String {
     let user = text(a, "/user");
     pairs(&[
-        ("unenrolled", format!("{user}: its password is gone from {}/{PASSWORDS}, and its key", text(a, "/dir"))),
+        ("unenrolled", format!("{user}: removed its key, and its password from {}/{PASSWORDS}", text(a, "/dir"))),
         ("mosquitto", reload(a)),
-        ("kitchen", format!("it still knows the device: brigade ctl devices retire {user}")),
+        ("kitchen", format!("still lists the device: run brigade ctl devices retire {user}")),
     ])
 }

@@ -1,4 +1,5 @@
-//! Mosquitto's password file: one line a user, `name:$7$rounds$salt$hash` (`mqtt::password`). What others wrote in it stays as it is.
+//! Reads and writes mosquitto's password file, with one line for each user: `name:$7$rounds$salt$hash` (`mqtt::password`). Other lines are
+//! kept.
 
 use std::io;
 use std::path::Path;
@@ -6,7 +7,8 @@ use std::path::Path;
 use crate::files;
 use crate::mqtt::password::{hash, is_hash_of};
 
-/// As many as `mosquitto_passwd` takes: the keys have 256 bits, and the broker checks them on its only thread.
+/// Number of hash iterations, as in `mosquitto_passwd`. This is enough for 256-bit keys. More would delay messages, because mosquitto checks
+/// passwords on its only thread.
 const ROUNDS: u32 = 101;
 
 /// The lines of a password file.
@@ -16,7 +18,7 @@ pub struct Passwords {
 }
 
 impl Passwords {
-    /// Those of a file; none, where there is no file yet.
+    /// Reads a password file. A missing file is treated as empty.
     pub fn read(path: &Path) -> io::Result<Self> {
         let text = match std::fs::read_to_string(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
@@ -25,12 +27,12 @@ impl Passwords {
         Ok(Self { lines: text.lines().map(str::to_owned).collect(), is_changed: false })
     }
 
-    /// Whether this user has a password.
+    /// Returns true if this user has a password.
     pub fn has(&self, user: &str) -> bool {
         self.hash_of(user).is_some()
     }
 
-    /// This user has this key from now on. Nothing changes where he has it already.
+    /// Sets a user's key. Changes nothing if the user already has this key.
     pub fn set(&mut self, user: &str, key: &str) {
         if self.hash_of(user).is_some_and(|hash| is_hash_of(hash, key)) {
             return;
@@ -44,14 +46,14 @@ impl Passwords {
         self.is_changed = true;
     }
 
-    /// This user is let in no longer.
+    /// Removes a user.
     pub fn remove(&mut self, user: &str) {
         let before = self.lines.len();
         self.lines.retain(|line| !is_of(line, user));
         self.is_changed |= self.lines.len() < before;
     }
 
-    /// Writes the file, if anything changed. Whether it did.
+    /// Writes the file if any password has changed. Returns true in that case.
     pub fn write(&self, path: &Path) -> io::Result<bool> {
         if self.is_changed {
             let text: String = self.lines.iter().map(|line| format!("{line}\n")).collect();
@@ -77,7 +79,7 @@ mod tests {
     const OF_MOSQUITTO: &str = "$7$101$XdEi1VXyeYDZXFoG$qZ2TsaR7XJ3x7kkVC2crjU1zxw5U4x/LcLk3ytBMucTgNSkrfx/4N5mKlIiGmfOhZUtTEHPAr/Txxz45YmkzpQ==";
 
     #[test]
-    fn what_others_wrote_stays_and_a_key_that_is_known_changes_nothing() {
+    fn other_lines_and_unchanged_keys_are_kept() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("passwd");
         std::fs::write(&path, format!("# ours\nann:{OF_MOSQUITTO}\nrobot10:old\n")).unwrap();

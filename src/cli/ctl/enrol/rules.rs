@@ -1,5 +1,5 @@
-//! What mosquitto is told: the rules and the configuration of the example in cluster/, for this kitchen. The rules name no device, as a
-//! device's user name is its id: enrolling one changes the password file alone.
+//! Generates mosquitto's access rules and configuration for this kitchen from the examples in cluster/. A device's user name is its ID, so the
+//! same rules apply to all devices, and enrolling a device changes only the password file.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,27 +8,27 @@ use crate::config::Config;
 
 const RULES: &str = include_str!("../../../../cluster/mosquitto.acl");
 const CONFIGURATION: &str = include_str!("../../../../cluster/mosquitto.conf");
-/// Names in the example.
+/// Names that are replaced in the examples.
 const KITCHEN: &str = "main-street";
 const CONTROLLER: &str = "\nuser controller\n";
 const FOLDER: &str = "/etc/mosquitto/";
-/// Where what is the same for every kitchen begins.
+/// First line of the part that is the same for every kitchen.
 const COMMON: &str = "allow_anonymous false\n";
 
-/// The access rules.
+/// Returns the access rules for a kitchen.
 pub fn rules(kitchen: &str, controller: &str) -> String {
     RULES.replace(KITCHEN, kitchen).replace(CONTROLLER, &format!("\nuser {controller}\n"))
 }
 
-/// The broker's configuration, where its files lie in `folder`: a listener for each port that the kitchen's brokers have, with the
-/// node's certificates where they speak TLS.
+/// Returns the broker's configuration, with its files in `folder`. It has a listener for each port of the kitchen's brokers, with the
+/// node's certificates if the port uses TLS.
 pub fn configuration(config: &Config, folder: &Path) -> String {
     let common = CONFIGURATION.find(COMMON).map_or("", |at| &CONFIGURATION[at..]);
     let common = common.replace(FOLDER, &format!("{}/", folder.display()));
     let ports: BTreeSet<(&str, bool)> = config.brokers.iter().map(|url| port(url)).collect();
     let listeners: String = ports.into_iter().map(|(port, is_tls)| listener(config, port, is_tls)).collect();
     format!(
-        "# The broker of kitchen {}, beside each replica. A cable, not a database: nothing that matters lives in it.\n{listeners}{common}",
+        "# Broker for kitchen {}; one runs beside each replica. It only transports messages, so it stores nothing that must survive a restart.\n{listeners}{common}",
         config.kitchen
     )
 }
@@ -41,7 +41,7 @@ fn listener(config: &Config, port: &str, is_tls: bool) -> String {
     format!("listener {port}\n{}", certificates.unwrap_or_default())
 }
 
-/// A broker's port, and whether it speaks TLS.
+/// Returns a broker's port, and whether it uses TLS.
 fn port(url: &str) -> (&str, bool) {
     let is_tls = url.starts_with("mqtts://");
     let address = url.split_once("://").map_or(url, |(_, address)| address).trim_end_matches('/');
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rules_are_those_of_the_example_for_another_kitchen() {
+    fn generated_rules_contain_no_example_names() {
         assert_eq!(rules(KITCHEN, "controller"), RULES);
         let other = rules("k1", "brigade");
         assert!(other.contains("\nuser brigade\ntopic read brigade/v1/k1/+/conn\n"), "{other}");
@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listener_has_the_port_and_the_certificates_of_the_nodes_configuration() {
+    fn configuration_has_listener_with_port_and_certificates() {
         let plain = configuration(&config("[\"mqtt://a\", \"mqtt://b:1883\"]", ""), Path::new("/etc/mosquitto"));
         assert!(
             plain.contains("\nlistener 1883\nallow_anonymous false\npassword_file /etc/mosquitto/brigade.passwd\n"),

@@ -1,6 +1,7 @@
-//! `brigade ctl food-safety`: the record of every pizza that ended as a CSV file, and the check of such a file.
+//! `brigade ctl food-safety`: exports the kitchen's food-safety records as a CSV file, and verifies exported files.
 //!
-//! The check needs no kitchen: an inspector makes it with the file alone. `--live` also asks the kitchen whether it still says the same.
+//! Verification needs only the file, so an inspector can do it without access to the kitchen. `--live` also compares the file with the
+//! kitchen's records.
 
 mod chain;
 
@@ -11,34 +12,35 @@ use std::path::{Path, PathBuf};
 use clap::Subcommand;
 use serde_json::{Value, json};
 
-use super::orders::segment;
+use super::orders::escape;
 use super::{Failure, Out, Session, items, text};
 use crate::files;
 use chain::Checked;
 
-/// Records per request.
+/// Maximum number of records per request.
 const PAGE: usize = 500;
 
-/// What is done with the record.
 #[derive(Clone, Debug, Subcommand)]
 pub enum FoodSafety {
-    /// Writes the record of every pizza that ended as CSV.
+    /// Export the food-safety records as CSV.
     Export {
-        /// Only what was recorded on this day or later (2026-07-28), or at this time in UTC (2026-07-28T12:34:56Z).
+        /// Start at this UTC date or time: 2026-07-28 or 2026-07-28T12:34:56Z.
         #[arg(long)]
         from: Option<String>,
-        /// Only what was recorded before this day or time.
+        /// End before this UTC date or time.
         #[arg(long)]
         to: Option<String>,
-        /// Where to; standard output if it is missing.
+        /// Write the records to this file. [default: standard output]
         #[arg(long)]
         out: Option<PathBuf>,
     },
-    /// Checks that no record of an exported file was changed, removed or added. Needs no kitchen.
+    /// Verify that no exported records were changed, removed or added.
+    ///
+    /// Only --live requires a connection to the kitchen.
     Verify {
-        /// The file.
+        /// Exported file.
         file: PathBuf,
-        /// Ask the kitchen, too, whether it has the same records, and more.
+        /// Also compare the file with the kitchen's records.
         #[arg(long)]
         live: bool,
     },
@@ -50,13 +52,13 @@ pub async fn run(session: &Session, what: FoodSafety, out: Out<'_>) -> Result<()
         FoodSafety::Export { from, to, out: Some(path) } => {
             let records = export_to(session, from, to, &path).await?;
             let said = json!({ "records": records, "file": path.to_string_lossy() });
-            session.print(out, &said, |_| format!("{records} records are in {}\n", path.display()))
+            session.print(out, &said, |_| format!("Exported {records} records to {}\n", path.display()))
         }
         FoodSafety::Verify { file, live } => verify(session, &file, live, out).await,
     }
 }
 
-/// Under its name there is a whole file or none: half an export must not be taken for all of it.
+/// Exports to a file that gets its final name only when it is complete, so that a partial export can't be mistaken for a complete one.
 async fn export_to(session: &Session, from: Option<String>, to: Option<String>, path: &Path) -> Result<usize, Failure> {
     let mut part = path.as_os_str().to_owned();
     part.push(".part");
@@ -68,10 +70,10 @@ async fn export_to(session: &Session, from: Option<String>, to: Option<String>, 
     Ok(records)
 }
 
-/// Page by page, so that it goes on at another replica when one dies.
+/// Exports page by page, so that the export can continue from another replica if one fails.
 async fn export(session: &Session, from: Option<String>, to: Option<String>, out: Out<'_>) -> Result<usize, Failure> {
     let named =
-        |name: &str, value: Option<String>| value.map(|v| format!("&{name}={}", segment(&v))).unwrap_or_default();
+        |name: &str, value: Option<String>| value.map(|v| format!("&{name}={}", escape(&v))).unwrap_or_default();
     let span = named("from", from) + &named("to", to);
     let (mut cursor, mut records) = ("0".to_owned(), 0);
     loop {
@@ -104,20 +106,23 @@ async fn verify(session: &Session, path: &Path, live: bool, out: Out<'_>) -> Res
     session.print(out, &said, |said| sentence(&checked, said["behind"].as_u64()))
 }
 
-/// How many records the kitchen has behind those of the file; or where it disagrees with them.
+/// Returns how many records the kitchen has stored since the file's last record. The inner error describes a difference.
 async fn compare(session: &Session, checked: &Checked) -> Result<Result<u64, String>, Failure> {
     let cursor = checked.last.saturating_sub(1);
     let page = session.client.get(&format!("/v1/food-safety?limit=1&cursor={cursor}")).await?;
     let records = page["chain"]["records"].as_u64().unwrap_or(0);
     let same = items(&page).first().is_some_and(|item| is(item, "seq", checked.last) && item["hash"] == *checked.hash);
     let Some(behind) = records.checked_sub(checked.last) else {
-        return Ok(Err(format!("the kitchen has {records} records, the file goes on to {}", checked.last)));
+        return Ok(Err(format!(
+            "the kitchen has only {records} records, but the file ends with record {}",
+            checked.last
+        )));
     };
     if checked.records > 0 && !same {
-        return Ok(Err(format!("the kitchen has another record {}, or none", checked.last)));
+        return Ok(Err(format!("the kitchen's record {} is different or missing", checked.last)));
     }
     let ends_alike = behind > 0 || page["chain"]["head"] == *checked.hash;
-    Ok(if ends_alike { Ok(behind) } else { Err("the kitchen's chain ends in another hash".to_owned()) })
+    Ok(if ends_alike { Ok(behind) } else { Err("the kitchen's last hash is different".to_owned()) })
 }
 
 fn is(item: &Value, name: &str, number: u64) -> bool {
@@ -130,13 +135,13 @@ fn sentence(checked: &Checked, behind: Option<u64>) -> String {
     }
     let Checked { records, first, last, hash } = checked;
     let begins =
-        if *first == 1 { "It begins with the kitchen's first record" } else { "What came before is not in it" };
+        if *first == 1 { "It starts with the kitchen's first record" } else { "Earlier records are not included" };
     let live = match behind {
         None => String::new(),
-        Some(0) => "The kitchen has the same, and no more.\n".to_owned(),
-        Some(more) => format!("The kitchen has the same, and {more} more.\n"),
+        Some(0) => "The kitchen has the same records, and no more recent ones.\n".to_owned(),
+        Some(more) => format!("The kitchen has the same records, and {more} more.\n"),
     };
     format!(
-        "{records} records, {first} to {last}: the chain is whole.\n{begins}; the last one's hash is {hash}.\n{live}"
+        "{records} records, {first} to {last}: the chain is intact.\n{begins}. The last record's hash is {hash}.\n{live}"
     )
 }

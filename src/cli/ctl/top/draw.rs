@@ -1,4 +1,4 @@
-//! Draws a screen: a pure function of it, so that tests hold what people see.
+//! Draws a screen. Drawing is a pure function of the screen, so that tests can compare the result.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -11,17 +11,17 @@ use super::paint::Tone;
 use super::rows::{self, Table};
 use super::screen::{PANES, Pane, Screen};
 
-/// Lines of the help.
+/// Keys and their effects, as shown in the help.
 const KEYS: [(&str, &str); 6] = [
-    ("q, Esc, Ctrl-C", "end"),
-    ("1 to 5, Tab, arrows", "another pane"),
+    ("q, Esc, Ctrl-C", "quit"),
+    ("1 to 5, Tab, arrows", "switch panes"),
     ("up, down, j, k", "scroll by a row"),
     ("page up, page down", "scroll by ten rows"),
     ("Home", "back to the first row"),
     ("?, h", "this help"),
 ];
 
-/// Draws all of it. A terminal may have any size; 80 × 24 shows everything.
+/// Draws the whole screen. The terminal can have any size; 80 × 24 shows everything.
 pub fn draw(frame: &mut Frame, screen: &Screen) {
     let parts = Layout::vertical([Constraint::Length(2), Constraint::Fill(1), Constraint::Length(1)]);
     let [top, body, foot] = parts.areas(frame.area());
@@ -34,12 +34,12 @@ pub fn draw(frame: &mut Frame, screen: &Screen) {
         Pane::Incidents => questions(frame, body, screen, true),
     }
     frame.render_widget(Paragraph::new(footer(screen)), foot);
-    if screen.has_help {
+    if screen.shows_help {
         help(frame, body, screen);
     }
 }
 
-/// The line above; orders, cluster and incidents below.
+/// Draws the devices in the upper part, and orders, cluster and incidents in the lower part.
 fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
     let columns = [
         (head::stage(screen, "before the ovens", "prep"), line::robots(screen, "robot.before_oven")),
@@ -65,7 +65,7 @@ fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
     );
     let [left, right] = Layout::horizontal([Constraint::Fill(3), Constraint::Fill(2)]).areas(lower);
     let mut orders = rows::orders(screen);
-    // What it is made of has a pane of its own.
+    // Only the orders pane has space for the pizzas' states.
     orders.head.pop();
     orders.widths = vec![0, 11, 4, 7, 7];
     table(frame, left, screen, "orders", &orders, screen.scroll);
@@ -78,15 +78,15 @@ fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
     questions(frame, below, screen, false);
 }
 
-/// What is asked is read as a whole: it takes as many lines as it needs.
-fn questions(frame: &mut Frame, area: Rect, screen: &Screen, is_whole: bool) {
-    let lines = rows::questions(screen, is_whole);
+/// Draws the incidents. Long lines are wrapped, not truncated.
+fn questions(frame: &mut Frame, area: Rect, screen: &Screen, with_details: bool) {
+    let lines = rows::questions(screen, with_details);
     let title = match super::super::items(&screen.seen.incidents).len() {
         0 => " questions: none ".to_owned(),
         count => format!(" questions: {count} "),
     };
     let text: Vec<Line> = lines.into_iter().map(|line| Line::styled(line, screen.style(Tone::Warning))).collect();
-    let scroll = if is_whole { u16::try_from(screen.scroll.min(text.len())).unwrap_or(0) } else { 0 };
+    let scroll = if with_details { u16::try_from(screen.scroll.min(text.len())).unwrap_or(0) } else { 0 };
     let text = Paragraph::new(text).wrap(Wrap { trim: false }).scroll((scroll, 0));
     frame.render_widget(text.block(block(screen, &title)), area);
 }
@@ -110,7 +110,7 @@ fn in_one_line(screen: &Screen, title: &str, cells: &[Cell]) -> Line<'static> {
 
 fn table(frame: &mut Frame, area: Rect, screen: &Screen, title: &str, table: &Table, scroll: usize) {
     let inner = usize::from(area.height.saturating_sub(3));
-    // The last page stays full.
+    // Scrolling stops at the last full page.
     let first = scroll.min(table.rows.len().saturating_sub(inner));
     let shown = table.rows.iter().skip(first).take(inner);
     let row = |(cells, tone): &rows::Row| {
@@ -139,15 +139,15 @@ fn block(screen: &Screen, title: &str) -> Block<'static> {
 }
 
 fn footer(screen: &Screen) -> Line<'static> {
-    if let Some(trouble) = &screen.trouble {
-        let text = format!(" Nothing was read for {} s: {trouble}", screen.age_ms / 1_000);
+    if let Some(error) = &screen.error {
+        let text = format!(" No new data for {} s: {error}", screen.age_ms / 1_000);
         return Line::styled(text, screen.style(Tone::Bad));
     }
     let pane = |(n, (pane, name)): (usize, &(Pane, &str))| {
         let tone = if *pane == screen.pane { Tone::Head } else { Tone::Quiet };
         Span::styled(format!(" {} {name} ", n + 1), screen.style(tone))
     };
-    let end = Span::styled("  ? keys  q end", screen.style(Tone::Quiet));
+    let end = Span::styled("  ? keys  q quit", screen.style(Tone::Quiet));
     PANES.iter().enumerate().map(pane).chain([end]).collect()
 }
 

@@ -1,4 +1,4 @@
-//! The two lines above every pane: how the kitchen is, who is in charge, what is open, what comes out.
+//! The two lines above every pane: the kitchen's status, the node in charge, open work and throughput.
 
 use ratatui::text::{Line, Span};
 use serde_json::Value;
@@ -7,7 +7,7 @@ use super::super::{alarm, text};
 use super::paint::Tone;
 use super::screen::Screen;
 
-/// Both lines.
+/// Returns both lines, or the alarm if no replica controls the kitchen.
 pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
     if screen.seen.is_cut_off {
         let red = |line| Line::from(Span::styled(format!(" {line}"), screen.style(Tone::Bad)));
@@ -16,7 +16,7 @@ pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
     vec![standing(screen), figures(screen)]
 }
 
-/// A stage's name, with how many of its executors are up.
+/// Returns a stage's name with the number of its executors that are up and the total number, for example `ovens 3/4`.
 pub fn stage(screen: &Screen, name: &str, stage: &str) -> String {
     let capacity = &screen.seen.kitchen["capacity"][stage];
     format!("{name} {}/{}", text(capacity, "/up"), text(capacity, "/of"))
@@ -33,12 +33,12 @@ fn standing(screen: &Screen) -> Line<'static> {
     let charge =
         match kitchen["in_charge"]["node"].as_u64().filter(|_| cluster["leader"].is_u64() && !screen.seen.is_cut_off) {
             Some(node) => Span::styled(format!("  node {node} in charge"), screen.style(Tone::Plain)),
-            None => Span::styled("  NOBODY IN CHARGE", screen.style(Tone::Bad)),
+            None => Span::styled("  NO NODE IN CHARGE", screen.style(Tone::Bad)),
         };
     let questions = match kitchen["open_incidents"].as_u64().unwrap_or(0) {
         0 => String::new(),
-        1 => "  1 question waits for an answer".to_owned(),
-        count => format!("  {count} questions wait for an answer"),
+        1 => "  1 unanswered question".to_owned(),
+        count => format!("  {count} unanswered questions"),
     };
     let held = kitchen["held_zones"].as_array().is_some_and(|zones| !zones.is_empty());
     Line::from(vec![
@@ -60,12 +60,12 @@ fn figures(screen: &Screen) -> Line<'static> {
     let figure = |name: &str| rate[name].as_f64().unwrap_or(0.0);
     let rate = match rate.is_object() {
         true => format!(
-            "  {:.0} of {:.0}/h ({:.0} %)",
+            "  {:.0} of {:.0}/h ({:.0}%)",
             figure("pizzas_per_hour"),
             figure("limit_per_hour"),
             figure("efficiency_percent")
         ),
-        false => "  a stage has no executor".to_owned(),
+        false => "  a stage has no available device".to_owned(),
     };
     Line::from(vec![
         Span::styled(open, screen.style(Tone::Plain)),

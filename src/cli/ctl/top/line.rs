@@ -1,4 +1,4 @@
-//! The line: robots before the ovens, ovens, robots after them, and cameras, each with what it does.
+//! Describes the line of devices: robots before the ovens, ovens, robots after the ovens, and cameras, each with its current work.
 
 use std::collections::BTreeMap;
 
@@ -6,13 +6,13 @@ use serde_json::Value;
 
 use super::super::{items, text};
 use super::paint::Tone;
-use super::rows::left;
+use super::rows::remaining;
 use super::screen::Screen;
 
-/// One line of a column.
+/// One row of a column, with its tone.
 pub type Cell = (String, Tone);
 
-/// The pizzas that are on the way, by their ids.
+/// Returns the pizzas of the open orders by ID.
 fn pizzas(screen: &Screen) -> BTreeMap<&str, &Value> {
     let orders = items(&screen.seen.orders).iter();
     let all = orders.flat_map(|order| order["pizzas"].as_array().into_iter().flatten());
@@ -23,7 +23,7 @@ fn of_kind<'a>(screen: &'a Screen, kind: &'a str) -> impl Iterator<Item = &'a Va
     items(&screen.seen.devices).iter().filter(move |device| device["kind"] == kind)
 }
 
-/// How a device's state looks.
+/// Returns the tone for a device's state.
 pub fn tone(device: &Value) -> Tone {
     match device["state"].as_str().unwrap_or_default() {
         "BUSY" => Tone::Good,
@@ -34,7 +34,7 @@ pub fn tone(device: &Value) -> Tone {
     }
 }
 
-/// `bake 43.1.0`: what it is at.
+/// Describes the work on a lane, for example `bake 43.1.0`.
 pub fn work(lane: &Value) -> String {
     let attempt = lane["attempts"][0].as_str().unwrap_or_default();
     let task = attempt.split('#').next().unwrap_or_default();
@@ -45,12 +45,12 @@ pub fn work(lane: &Value) -> String {
     }
 }
 
-/// `oven1`, or `oven1/0` where it has several lanes.
+/// Returns a lane's name, for example `oven1`, or `oven1/0` if the device has several lanes.
 fn name(device: &Value, lane: &Value, many: bool) -> String {
     if many { format!("{}/{}", text(device, "/id"), lane["lane"]) } else { text(device, "/id") }
 }
 
-/// Robots of a kind, or cameras: a line for each lane.
+/// Returns a row for each lane of all robots or cameras of the given kind.
 pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
     let of = |device: &Value| {
         let lanes = device["lanes"].as_array().cloned().unwrap_or_default();
@@ -58,7 +58,7 @@ pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
         let row = |lane: &Value| {
             let name = name(device, lane, many);
             let state = text(device, "/state");
-            // What works shows its work, what does not shows why.
+            // For a busy device, show only its work. For other devices, show the state first.
             let state = if state == "BUSY" { String::new() } else { format!("{state} ") };
             (format!("{name:<7} {state}{}", work(lane)), tone(device))
         };
@@ -67,7 +67,7 @@ pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
     of_kind(screen, kind).flat_map(of).collect()
 }
 
-/// Oven slots, with how long until the pizza is baked, and then until it burns.
+/// Returns a row for each oven slot, with the time until the pizza in it is baked or, after that, until it burns.
 pub fn ovens(screen: &Screen) -> Vec<Cell> {
     let pizzas = pizzas(screen);
     let of = |oven: &Value| {
@@ -87,14 +87,14 @@ pub fn ovens(screen: &Screen) -> Vec<Cell> {
     of_kind(screen, "oven").flat_map(of).collect()
 }
 
-/// `43.1.0 bakes 12s`: so long until it is baked. `43.1.0 BURNS 20s`: so long until it is burnt.
+/// Formats a pizza's remaining time, for example `43.1.0 bakes 12s` while it is baking, and then `43.1.0 BURNS 20s` until it burns.
 fn countdown(screen: &Screen, pizza: &Value) -> Cell {
     let id = text(pizza, "/id");
     let baked = pizza["baked_in_ms"].as_i64().filter(|_| pizza["state"] == "BAKING");
     match (baked, pizza["burns_in_ms"].as_i64()) {
         (Some(ms), _) if ms <= screen.age_ms => (format!("{id} baked"), Tone::Warning),
-        (Some(_), _) => (format!("{id} bakes {}", left(screen, pizza, "/baked_in_ms")), Tone::Good),
-        (None, Some(_)) => (format!("{id} BURNS {}", left(screen, pizza, "/burns_in_ms")), Tone::Bad),
+        (Some(_), _) => (format!("{id} bakes {}", remaining(screen, pizza, "/baked_in_ms")), Tone::Good),
+        (None, Some(_)) => (format!("{id} BURNS {}", remaining(screen, pizza, "/burns_in_ms")), Tone::Bad),
         (None, None) => (format!("{id} {}", text(pizza, "/state")), Tone::Good),
     }
 }

@@ -1,4 +1,4 @@
-//! Reads a kitchen from one replica, and from another one when that is dead, slow or cut off.
+//! Reads the kitchen's state from one replica, and switches to another if that replica is dead, slow or cut off.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,13 +7,13 @@ use serde_json::Value;
 
 use super::super::client::Client;
 
-/// How long one answer may take: a frozen replica is left soon.
+/// Timeout for each request. It is short, so that the view soon switches to another replica if one hangs.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// What a replica shows of the kitchen, as its API says it.
+/// State of the kitchen, as returned by one replica's API.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
-    /// Which replica.
+    /// URL of the replica.
     pub url: String,
     /// `/v1/cluster`
     pub cluster: Value,
@@ -21,33 +21,35 @@ pub struct Seen {
     pub kitchen: Value,
     /// `/v1/devices`
     pub devices: Value,
-    /// `/v1/orders`, the open ones that are due first
+    /// `/v1/orders`: the oldest open orders
     pub orders: Value,
-    /// `/v1/incidents`, the open ones
+    /// `/v1/incidents`: the open incidents
     pub incidents: Value,
     /// `/v1/statistics`
     pub statistics: Value,
-    /// True if `/readyz` of the replica fails: it is cut off, or no replica controls the kitchen.
+    /// True if the replica's `/readyz` fails: the replica is cut off, or no replica controls the kitchen.
     pub is_cut_off: bool,
 }
 
-/// The replicas that are known, and the one that is asked.
+/// The known replicas, and the position of the replica to read from next.
 pub struct Link<'a> {
     client: &'a Client,
     urls: Vec<String>,
     at: usize,
-    /// Who led at the last look, and who did not answer since that began.
+    /// Leader at the last read.
     leader: Option<u64>,
-    silent: BTreeSet<String>,
+    /// URLs that have failed to respond since `leader` last changed.
+    failed: BTreeSet<String>,
 }
 
 impl<'a> Link<'a> {
-    /// Begins with those that were named.
+    /// Starts with the replicas given on the command line.
     pub fn new(client: &'a Client) -> Self {
-        Self { client, urls: client.urls().to_vec(), at: 0, leader: None, silent: BTreeSet::new() }
+        Self { client, urls: client.urls().to_vec(), at: 0, leader: None, failed: BTreeSet::new() }
     }
 
-    /// What the first replica shows that answers and knows a leader; without one, what any shows. Err is a sentence.
+    /// Reads from the first replica that responds and knows who the leader is. If there is none, returns the state from any replica that
+    /// responds. The error is a message for the user.
     pub async fn read(&mut self) -> Result<Seen, String> {
         let (mut leaderless, mut why) = (None, String::new());
         for _ in 0..self.urls.len() {
@@ -55,16 +57,16 @@ impl<'a> Link<'a> {
             match self.read_from(&url).await {
                 Ok(seen) => {
                     self.learn(&seen.cluster);
-                    self.turn_to_leader(&seen.cluster);
+                    self.select_leader(&seen.cluster);
                     if seen.cluster["leader"].is_u64() && !seen.is_cut_off {
                         return Ok(seen);
                     }
-                    // It may be the one that is cut off.
+                    // This replica may be cut off, so try the others too.
                     leaderless = Some(seen);
                 }
                 Err(error) => {
                     why = format!("{url}: {error}");
-                    self.silent.insert(url);
+                    self.failed.insert(url);
                 }
             }
             self.at = (self.at + 1) % self.urls.len();
@@ -90,17 +92,18 @@ impl<'a> Link<'a> {
         serde_json::from_str(&text).map_err(|error| error.to_string())
     }
 
-    /// The leader alone knows lags and brokers: it is asked next, unless it did not answer since it leads (it may have another address here).
-    fn turn_to_leader(&mut self, cluster: &Value) {
+    /// Selects the leader for the next read, because only the leader reports replication lag and brokers. Skips a leader that has failed to
+    /// respond, because it may be reachable only at another address.
+    fn select_leader(&mut self, cluster: &Value) {
         let leader = cluster["leader"].as_u64();
         if leader != self.leader {
-            self.silent.clear();
+            self.failed.clear();
             self.leader = leader;
         }
         let members = cluster["members"].as_array().into_iter().flatten();
         let member = members.into_iter().find(|member| leader.is_some() && member["node"].as_u64() == leader);
         let url = member.map(|member| self.url(member));
-        let at = url.and_then(|url| self.urls.iter().position(|known| *known == url && !self.silent.contains(known)));
+        let at = url.and_then(|url| self.urls.iter().position(|known| *known == url && !self.failed.contains(known)));
         self.at = at.unwrap_or(self.at);
     }
 
@@ -109,7 +112,7 @@ impl<'a> Link<'a> {
         format!("{scheme}://{}", member["api"].as_str().unwrap_or_default())
     }
 
-    /// The other members' addresses: the view goes on when the replica dies that was named alone.
+    /// Learns the other replicas' addresses, so that the view keeps working if the replica given by `--api` fails.
     fn learn(&mut self, cluster: &Value) {
         for member in cluster["members"].as_array().into_iter().flatten() {
             let url = self.url(member);

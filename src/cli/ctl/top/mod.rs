@@ -1,7 +1,7 @@
-//! `brigade ctl top`: the kitchen on a terminal, live. It reads a replica twice a second, and goes on with another one after a failover.
+//! `brigade ctl top`: shows the kitchen live in a terminal. By default, it reads from a replica twice a second. If that replica fails, it
+//! switches to another.
 //!
-//! `link` reads, `screen` is what is known and where the person looks, `draw` shows it and nothing else, `terminal` takes the terminal
-//! and gives it back.
+//! `link` reads the kitchen, `screen` holds the state of the view, `draw` draws it, and `terminal` sets up and restores the terminal.
 
 mod draw;
 mod head;
@@ -29,35 +29,36 @@ use link::{Link, Seen};
 use screen::Screen;
 use terminal::{Input, Terminal};
 
-/// How often what counts down is drawn anew.
+/// Interval at which countdowns are redrawn.
 const TICK: Duration = Duration::from_millis(250);
-/// The size of a screen that is printed.
+/// Size of a printed screen, in characters.
 const PRINTED: (u16, u16) = (80, 24);
 
-/// How it is looked at.
 #[derive(Clone, Debug, Args)]
 pub struct Top {
-    /// So many milliseconds between two looks.
+    /// Refresh the data at this interval in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 500, value_parser = clap::value_parser!(u64).range(100..=60_000))]
     every_ms: u64,
-    /// Print one screen of 80 × 24 characters and end: needs no terminal.
+    /// Print one screen of 80 × 24 characters and exit.
+    ///
+    /// This also works without a terminal.
     #[arg(long)]
     once: bool,
 }
 
-/// What the last look found, and when.
-type Look = (Instant, Result<Seen, String>);
+/// Time and result of a read.
+type Reading = (Instant, Result<Seen, String>);
 
-/// Shows the kitchen until a key or a signal ends it.
+/// Shows the kitchen until the user quits or the process receives a signal.
 pub async fn run(session: &Session, top: &Top, out: Out<'_>) -> Result<(), Failure> {
-    // Who reaches nobody, or may not look, is told so before the terminal is taken.
+    // Report an unreachable kitchen or a missing permission before the terminal is set up.
     session.client.get("/v1/kitchen?consistency=stale").await?;
     let mut link = Link::new(&session.client);
     let unreachable = |why| Failure::Unreachable { tried: format!("  {why}") };
-    // The first look finds the leader, the second one asks it.
+    // The first read finds the leader, and the second read uses it.
     link.read().await.map_err(unreachable)?;
     let seen = link.read().await.map_err(unreachable)?;
-    // https://no-color.org: set to anything but nothing.
+    // https://no-color.org: any non-empty value disables colours.
     let has_colours = std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     let screen = Screen { seen, has_colours, ..Screen::default() };
     if top.once {
@@ -66,24 +67,24 @@ pub async fn run(session: &Session, top: &Top, out: Out<'_>) -> Result<(), Failu
     if session.json || !io::stdout().is_terminal() || !io::stdin().is_terminal() {
         return Err(Failure::NoTerminal);
     }
-    let (told, looks) = watch::channel((Instant::now(), Ok(screen.seen.clone())));
+    let (sender, readings) = watch::channel((Instant::now(), Ok(screen.seen.clone())));
     tokio::select! {
-        () = look(&mut link, Duration::from_millis(top.every_ms), &told) => Ok(()),
-        shown = show(screen, looks) => Ok(shown?),
+        () = poll(&mut link, Duration::from_millis(top.every_ms), &sender) => Ok(()),
+        shown = show(screen, readings) => Ok(shown?),
     }
 }
 
-/// Reads for ever. On its own, so that keys are answered while a replica is not.
-async fn look(link: &mut Link<'_>, every: Duration, told: &watch::Sender<Look>) {
+/// Reads the kitchen's state in a loop. This runs in parallel with the view, so that keys still work while a replica is not responding.
+async fn poll(link: &mut Link<'_>, every: Duration, sender: &watch::Sender<Reading>) {
     loop {
         tokio::time::sleep(every).await;
-        let found = link.read().await;
-        let _ = told.send((Instant::now(), found));
+        let result = link.read().await;
+        let _ = sender.send((Instant::now(), result));
     }
 }
 
-/// Draws whenever something changed, until it shall end.
-async fn show(mut screen: Screen, mut looks: watch::Receiver<Look>) -> io::Result<()> {
+/// Redraws the screen after every change, until the view closes.
+async fn show(mut screen: Screen, mut readings: watch::Receiver<Reading>) -> io::Result<()> {
     let stop = shutdown::on_signals()?;
     let (mut terminal, mut inputs) = Terminal::open()?;
     let mut seen_at = Instant::now();
@@ -92,12 +93,12 @@ async fn show(mut screen: Screen, mut looks: watch::Receiver<Look>) -> io::Resul
         terminal.show(&screen)?;
         tokio::select! {
             () = stop.cancelled() => return Ok(()),
-            input = inputs.recv() => if !answer(&mut screen, input) { return Ok(()) },
-            _ = looks.changed() => {
-                let (at, found) = looks.borrow_and_update().clone();
-                match found {
-                    Ok(seen) => (screen.seen, screen.trouble, seen_at) = (seen, None, at),
-                    Err(why) => screen.trouble = Some(why),
+            input = inputs.recv() => if !handle_input(&mut screen, input) { return Ok(()) },
+            _ = readings.changed() => {
+                let (at, result) = readings.borrow_and_update().clone();
+                match result {
+                    Ok(seen) => (screen.seen, screen.error, seen_at) = (seen, None, at),
+                    Err(why) => screen.error = Some(why),
                 }
             }
             () = tokio::time::sleep(TICK) => {}
@@ -105,8 +106,8 @@ async fn show(mut screen: Screen, mut looks: watch::Receiver<Look>) -> io::Resul
     }
 }
 
-/// False: it ends.
-fn answer(screen: &mut Screen, input: Option<Input>) -> bool {
+/// Handles an input. Returns false if the view should close.
+fn handle_input(screen: &mut Screen, input: Option<Input>) -> bool {
     match input {
         Some(Input::Key(key)) => screen.press(key),
         Some(Input::Size) => true,
@@ -121,11 +122,11 @@ fn as_json(seen: &Seen) -> Value {
     })
 }
 
-/// The screen as lines of text.
+/// Returns the screen as lines of text.
 fn print(screen: &Screen, (width, height): (u16, u16)) -> String {
     let mut terminal =
-        ratatui::Terminal::new(TestBackend::new(width, height)).expect("a buffer in memory has any size");
-    let frame = terminal.draw(|frame| draw::draw(frame, screen)).expect("a buffer in memory takes everything");
+        ratatui::Terminal::new(TestBackend::new(width, height)).expect("a buffer in memory can have any size");
+    let frame = terminal.draw(|frame| draw::draw(frame, screen)).expect("drawing to a buffer in memory can't fail");
     lines(frame.buffer)
 }
 

@@ -1,29 +1,29 @@
-//! Colours, where people want them; without them, bold and dim say the same.
+//! Text styles. Without colours, bold, dim and reversed text convey the same meanings.
 
 use ratatui::style::{Color, Modifier, Style};
 
 use super::screen::Screen;
 
-/// What a piece of text means.
+/// Meaning of a piece of text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Tone {
-    /// As it should be.
+    /// Normal.
     #[default]
     Plain,
-    /// It works.
+    /// Working normally.
     Good,
-    /// Somebody should look.
+    /// Needs attention.
     Warning,
-    /// Somebody must do something.
+    /// Needs action.
     Bad,
-    /// Nothing happens there.
+    /// Secondary text.
     Quiet,
-    /// A heading.
+    /// Heading.
     Head,
 }
 
 impl Screen {
-    /// How it looks. What is old is dim as a whole.
+    /// Returns the style for a tone. The whole screen is dim if its data is outdated.
     pub fn style(&self, tone: Tone) -> Style {
         let style = match (tone, self.has_colours) {
             (Tone::Plain, _) => Style::new(),
@@ -37,6 +37,6 @@ impl Screen {
             (Tone::Head, true) => Style::new().fg(Color::Cyan),
             (Tone::Head, false) => Style::new().add_modifier(Modifier::BOLD),
         };
-        if self.trouble.is_some() && tone != Tone::Bad { style.add_modifier(Modifier::DIM) } else { style }
+        if self.error.is_some() && tone != Tone::Bad { style.add_modifier(Modifier::DIM) } else { style }
     }
 }

@@ -1,4 +1,4 @@
-//! The tables of the panes, as rows of text.
+//! Builds the tables for the panes as rows of text.
 
 use serde_json::{Value, json};
 
@@ -8,26 +8,25 @@ use super::paint::Tone;
 use super::screen::Screen;
 use crate::web::parse_rfc3339;
 
-/// A row: its cells, and how it looks.
+/// Cells of a row, and the row's tone.
 pub type Row = (Vec<String>, Tone);
 
-/// A table: its head, the width of each column (0: what is left), its rows.
+/// A table in a pane.
 pub struct Table {
     /// Names of the columns.
     pub head: Vec<&'static str>,
-    /// Widths in characters.
+    /// Widths of the columns in characters. A column with width 0 fills the remaining space.
     pub widths: Vec<u16>,
-    /// Rows.
     pub rows: Vec<Row>,
 }
 
-/// A span that counts down, at this moment: what was read runs on.
-pub fn left(screen: &Screen, value: &Value, pointer: &str) -> String {
+/// Formats a time that counts down, corrected by the age of the data.
+pub fn remaining(screen: &Screen, value: &Value, pointer: &str) -> String {
     shifted(value, pointer, -screen.age_ms)
 }
 
-/// A span that grows.
-fn grown(screen: &Screen, value: &Value, pointer: &str) -> String {
+/// Formats a time that counts up, corrected by the age of the data.
+fn elapsed(screen: &Screen, value: &Value, pointer: &str) -> String {
     shifted(value, pointer, screen.age_ms)
 }
 
@@ -36,7 +35,7 @@ fn shifted(value: &Value, pointer: &str, by_ms: i64) -> String {
     ms.map_or_else(|| "-".to_owned(), |ms| span(&json!({ "ms": ms }), "/ms"))
 }
 
-/// Open orders, what is due first in front.
+/// Returns the open orders, oldest first.
 pub fn orders(screen: &Screen) -> Table {
     let row = |order: &Value| {
         let pizzas = order["pizzas"].as_array().map_or(&[][..], Vec::as_slice);
@@ -46,8 +45,8 @@ pub fn orders(screen: &Screen) -> Table {
             text(order, "/id"),
             text(order, "/status"),
             format!("{packed}/{}", pizzas.len()),
-            grown(screen, &json!({ "ms": age_ms(order) }), "/ms"),
-            left(screen, order, "/promised_in_ms"),
+            elapsed(screen, &json!({ "ms": age_ms(order) }), "/ms"),
+            remaining(screen, order, "/promised_in_ms"),
             states(pizzas),
         ];
         (cells.to_vec(), if is_late { Tone::Bad } else { Tone::Plain })
@@ -59,13 +58,14 @@ pub fn orders(screen: &Screen) -> Table {
     }
 }
 
-/// How old an order is, by the clock that placed it: it tells when the order is due, and in how long that is.
+/// Returns an order's age according to the clock of the replica that accepted it. On that clock, the current time is the promised time minus
+/// the remaining time.
 fn age_ms(order: &Value) -> Option<i64> {
     let at = |name: &str| i64::try_from(parse_rfc3339(order[name].as_str()?)?).ok();
     Some(at("promised_at")? - order["promised_in_ms"].as_i64()? - at("placed_at")?)
 }
 
-/// `2 QUEUED 1 BAKING`.
+/// Counts pizzas by state, for example `2 QUEUED 1 BAKING`.
 fn states(pizzas: &[Value]) -> String {
     let mut counts: Vec<(String, usize)> = Vec::new();
     for state in pizzas.iter().map(|pizza| text(pizza, "/state")) {
@@ -77,7 +77,7 @@ fn states(pizzas: &[Value]) -> String {
     counts.iter().map(|(state, count)| format!("{count} {state}")).collect::<Vec<_>>().join(" ")
 }
 
-/// All devices.
+/// Returns all devices.
 pub fn devices(screen: &Screen) -> Table {
     let row = |device: &Value| {
         let lanes = device["lanes"].as_array().map_or(&[][..], Vec::as_slice);
@@ -100,7 +100,7 @@ pub fn devices(screen: &Screen) -> Table {
     }
 }
 
-/// Replicas and brokers, as the replica sees them that was read.
+/// Returns the replicas and brokers, as seen by the replica that served the request.
 pub fn cluster(screen: &Screen) -> Table {
     let cluster = &screen.seen.cluster;
     let member = |member: &Value| {
@@ -121,23 +121,24 @@ pub fn cluster(screen: &Screen) -> Table {
     let members = cluster["members"].as_array().into_iter().flatten().map(member);
     let brokers = cluster["tenure"]["brokers"].as_array().into_iter().flatten().enumerate().map(broker);
     Table {
-        head: vec!["WHO", "ROLE", "LAG", "WHERE"],
+        head: vec!["NAME", "ROLE", "LAG", "ADDRESS"],
         widths: vec![9, 13, 6, 0],
         rows: members.chain(brokers).collect(),
     }
 }
 
-/// Questions that wait for a person; with the answers that there are, and when the kitchen decides by itself, where there is room for it.
-pub fn questions(screen: &Screen, is_whole: bool) -> Vec<String> {
+/// Returns the open incidents. If `with_details` is true, each incident has a second line with its age, the possible decisions, and the
+/// time until the kitchen decides automatically.
+pub fn questions(screen: &Screen, with_details: bool) -> Vec<String> {
     let one = |incident: &Value| {
         let question = format!("{:>3} {}", text(incident, "/id"), text(incident, "/question"));
         let more = format!(
-            "    {} old; by itself in {}; answers: {}",
-            grown(screen, incident, "/raised_ago_ms"),
-            left(screen, incident, "/decides_itself_in_ms"),
+            "    open for {}; automatic answer in {}; options: {}",
+            elapsed(screen, incident, "/raised_ago_ms"),
+            remaining(screen, incident, "/decides_itself_in_ms"),
             text(incident, "/decisions")
         );
-        if is_whole { vec![question, more] } else { vec![question] }
+        if with_details { vec![question, more] } else { vec![question] }
     };
     items(&screen.seen.incidents).iter().flat_map(one).collect()
 }

@@ -1,13 +1,13 @@
-//! What is on the screen, and which key changes it.
+//! State of the view, and the keys that change it.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::link::Seen;
 
-/// What fills the screen below the head.
+/// Content of the screen below the two header lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Pane {
-    /// A bit of everything.
+    /// Overview.
     #[default]
     Kitchen,
     /// Open orders.
@@ -16,11 +16,11 @@ pub enum Pane {
     Devices,
     /// Replicas and brokers.
     Cluster,
-    /// Questions to people.
+    /// Open incidents.
     Incidents,
 }
 
-/// In the order of their keys.
+/// All panes, in the order of their keys.
 pub const PANES: [(Pane, &str); 5] = [
     (Pane::Kitchen, "kitchen"),
     (Pane::Orders, "orders"),
@@ -29,34 +29,32 @@ pub const PANES: [(Pane, &str); 5] = [
     (Pane::Incidents, "incidents"),
 ];
 
-/// All that is drawn.
+/// Everything that is drawn.
 #[derive(Clone, Debug, Default)]
 pub struct Screen {
-    /// What was read last.
+    /// Result of the last successful read.
     pub seen: Seen,
-    /// How long ago, in milliseconds.
+    /// Age of that result in milliseconds.
     pub age_ms: i64,
-    /// Why nothing has been read since.
-    pub trouble: Option<String>,
-    /// Which pane.
+    /// Reason why the latest read failed. None if it succeeded.
+    pub error: Option<String>,
     pub pane: Pane,
-    /// So many rows of it are above the screen.
+    /// Number of rows scrolled off the top.
     pub scroll: usize,
-    /// Whether the keys are explained.
-    pub has_help: bool,
-    /// False for people who do without (NO_COLOR).
+    pub shows_help: bool,
+    /// False if NO_COLOR is set.
     pub has_colours: bool,
 }
 
 impl Screen {
-    /// Does what a key asks for. False: the view ends.
+    /// Handles a key. Returns false if the view should close.
     pub fn press(&mut self, key: KeyEvent) -> bool {
         let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
         match key.code {
             KeyCode::Char('c') if is_control => return false,
-            KeyCode::Char('q') | KeyCode::Esc if !self.has_help => return false,
-            KeyCode::Char('?' | 'h') => self.has_help = !self.has_help,
-            KeyCode::Char('q') | KeyCode::Esc => self.has_help = false,
+            KeyCode::Char('q') | KeyCode::Esc if !self.shows_help => return false,
+            KeyCode::Char('?' | 'h') => self.shows_help = !self.shows_help,
+            KeyCode::Char('q') | KeyCode::Esc => self.shows_help = false,
             KeyCode::Char(digit @ '1'..='5') => self.show(digit as usize - '1' as usize),
             KeyCode::Tab | KeyCode::Right => self.show(self.position() + 1),
             KeyCode::BackTab | KeyCode::Left => self.show(self.position() + PANES.len() - 1),
@@ -88,15 +86,15 @@ mod tests {
     }
 
     #[test]
-    fn keys_change_panes_scroll_explain_and_end() {
+    fn keys_switch_panes_scroll_show_help_and_quit() {
         let mut screen = Screen::default();
         assert!(press(&mut screen, KeyCode::Tab) && screen.pane == Pane::Orders);
         assert!(press(&mut screen, KeyCode::PageDown) && press(&mut screen, KeyCode::Up) && screen.scroll == 9);
         assert!(press(&mut screen, KeyCode::Char('5')) && screen.pane == Pane::Incidents && screen.scroll == 0);
         assert!(press(&mut screen, KeyCode::Right) && screen.pane == Pane::Kitchen);
         assert!(press(&mut screen, KeyCode::Left) && screen.pane == Pane::Incidents);
-        assert!(press(&mut screen, KeyCode::Char('?')) && screen.has_help);
-        assert!(press(&mut screen, KeyCode::Char('q')) && !screen.has_help, "it closes the help first");
+        assert!(press(&mut screen, KeyCode::Char('?')) && screen.shows_help);
+        assert!(press(&mut screen, KeyCode::Char('q')) && !screen.shows_help, "it closes the help first");
         assert!(!press(&mut screen, KeyCode::Char('q')) && !press(&mut screen, KeyCode::Esc));
         assert!(!screen.press(KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL)));
         assert!(press(&mut screen, KeyCode::Char('c')), "without control it is a letter");

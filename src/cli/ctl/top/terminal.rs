@@ -1,4 +1,4 @@
-//! The terminal, taken and given back: also when the program panics or is told to end.
+//! Sets up the terminal and restores it, even after a panic or a signal.
 
 use std::io;
 use std::sync::Arc;
@@ -12,37 +12,36 @@ use tokio::sync::mpsc;
 use super::draw::draw;
 use super::screen::Screen;
 
-/// How long the keyboard is waited for before it is looked whether the view has ended.
+/// Maximum time to wait for input before checking whether the view has closed.
 const POLL: Duration = Duration::from_millis(100);
 
-/// What a person does at the terminal.
+/// Input from the terminal.
 pub enum Input {
     /// A key was pressed.
     Key(KeyEvent),
-    /// The terminal has another size.
+    /// The terminal was resized.
     Size,
 }
 
-/// A terminal that is this program's until the value is dropped.
+/// Terminal controlled by this program. Dropping the value restores the terminal.
 pub struct Terminal {
     terminal: DefaultTerminal,
     ended: Arc<AtomicBool>,
 }
 
 impl Terminal {
-    /// Takes it. A panic gives it back before it is told.
+    /// Sets up the terminal. If the program panics, the terminal is restored before the message is printed.
     pub fn open() -> io::Result<(Self, mpsc::Receiver<Input>)> {
         let terminal = ratatui::try_init()?;
-        // Nobody types faster than the screen is drawn; what is beyond is left out.
+        // If 16 inputs are waiting, further inputs are dropped. The screen is redrawn faster than a person types, so this is rare.
         let (inputs, received) = mpsc::channel(16);
         let ended = Arc::new(AtomicBool::new(false));
         let until = ended.clone();
-        // It is not joined: where the terminal is gone, its read may never come back. The program ends with the view.
+        // The thread is not joined, because its read may never return if the terminal is gone. The program exits when the view closes.
         std::thread::spawn(move || read(&inputs, &until));
         Ok((Self { terminal, ended }, received))
     }
 
-    /// Draws.
     pub fn show(&mut self, screen: &Screen) -> io::Result<()> {
         self.terminal.draw(|frame| draw(frame, screen)).map(drop)
     }
@@ -55,7 +54,7 @@ impl Drop for Terminal {
     }
 }
 
-/// Reads the keyboard until the view ends, or the terminal is gone: the channel then closes.
+/// Reads input until the view closes or the terminal is gone. The channel then closes.
 fn read(inputs: &mpsc::Sender<Input>, ended: &AtomicBool) {
     while !ended.load(Ordering::Relaxed) {
         let input = match event::poll(POLL).and_then(|is_there| is_there.then(event::read).transpose()) {

@@ -1,4 +1,5 @@
-//! The bare log: openraft and RocksDB as the kitchen uses them, behind one HTTP route, and nothing else. What orders cost above it is ours.
+//! The bare log: openraft and RocksDB, set up as in a kitchen, behind a single HTTP route. The difference between the cost of an order and
+//! the cost of a write to the bare log is Brigade's own overhead.
 
 pub mod node;
 
@@ -13,21 +14,21 @@ use tokio::time::{Instant, sleep};
 
 use super::http1::Connection;
 use super::intake::ORDER;
-use super::load::{self, Asks, CLIENTS, Step};
+use super::load::{self, CLIENTS, Step, WriteClient};
 use super::process;
 use brigade_net::loopback::Claim;
 
-/// How long the three may take to elect a leader.
+/// Maximum time for the three nodes to elect a leader.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What was measured.
+/// Results of the measurement.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
-    /// One for each number of clients.
+    /// One result for each number of clients.
     pub(super) steps: Vec<Step>,
 }
 
-/// Measures each number of clients for so long.
+/// Measures each number of clients for `span`.
 pub(super) async fn measure(span: Duration) -> Result<Figures> {
     let dir = tempfile::tempdir()?;
     let claim = Claim::of(6)?;
@@ -57,27 +58,27 @@ fn start(dir: &Path, addresses: &[SocketAddr]) -> Result<Vec<Child>> {
     (1..=3).map(run).collect()
 }
 
-/// Waits until one leads and takes a write; where it listens.
+/// Waits until a node accepts writes, and returns its address.
 async fn leader(addresses: &[SocketAddr]) -> Result<SocketAddr> {
     let limit = Instant::now() + PATIENCE;
     while Instant::now() < limit {
         for address in addresses {
             let Ok(mut connection) = Connection::open(*address).await else { continue };
-            if connection.ask("PUT", node::PATH, ORDER).await.is_ok_and(|answer| answer.is_success()) {
+            if connection.send("PUT", node::PATH, ORDER).await.is_ok_and(|response| response.is_success()) {
                 return Ok(*address);
             }
         }
         sleep(Duration::from_millis(50)).await;
     }
-    bail!("the bare log took no write within {} s", PATIENCE.as_secs())
+    bail!("the bare log accepted no writes within {} s", PATIENCE.as_secs())
 }
 
-/// A client that writes one entry after the other.
+/// A client that writes one entry after another.
 struct Writer(Connection);
 
-impl Asks for Writer {
-    async fn ask(&mut self) -> Result<bool> {
-        let answer = self.0.ask("PUT", node::PATH, ORDER).await.context("the bare log")?;
-        Ok(answer.is_success())
+impl WriteClient for Writer {
+    async fn send(&mut self) -> Result<bool> {
+        let response = self.0.send("PUT", node::PATH, ORDER).await.context("request to the bare log")?;
+        Ok(response.is_success())
     }
 }

@@ -1,7 +1,8 @@
 //! `brigade-bench bare-replica`: one replica of the bare log.
 //!
-//! A `RaftNode` with the kitchen's usual settings over its RocksDB, and one route: what is PUT there goes into the log as an entry that
-//! changes nothing, and is answered once it is applied. No kitchen is open, nobody takes charge, no broker, none of the API's layers.
+//! It consists of a `RaftNode` on RocksDB with the kitchen's usual settings, and one HTTP route. A PUT appends a log entry that changes
+//! nothing. The response is sent after the entry has been applied. There is no kitchen, no broker, no node in charge, and none of the
+//! API's middleware.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -19,22 +20,22 @@ use brigade_net::shutdown;
 use brigade_replica::{Options, Peer, RaftNode, server};
 use brigade_web::{Limits, serve};
 
-/// The route.
+/// Path of the HTTP route.
 pub const PATH: &str = "/entry";
 
-/// What the command is told.
+/// Arguments of `bare-replica`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
-    /// Which node this is, counted from 1
+    /// Number of this node, starting at 1
     #[arg(long)]
     node: u64,
-    /// Where the nodes listen for each other
+    /// Peer addresses of all nodes
     #[arg(long, value_delimiter = ',')]
     peers: Vec<SocketAddr>,
-    /// Where this one listens for clients
+    /// Address on which this node listens for clients
     #[arg(long)]
     listen: SocketAddr,
-    /// Where it keeps its log
+    /// Directory for the log
     #[arg(long)]
     data_dir: PathBuf,
 }
@@ -42,7 +43,7 @@ pub struct Args {
 /// Runs the replica until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
     let stop = shutdown::on_signals()?;
-    let own = args.peers.get(args.node as usize - 1).context("a node is one of the peers")?;
+    let own = args.peers.get(args.node as usize - 1).context("--node must be the number of one of the peers")?;
     let peers = args.peers.iter().map(|peer| Peer { peer: peer.to_string(), api: String::new() });
     let options = Options::new("bare", args.node, args.data_dir, (1..).zip(peers).collect());
     let (peer_listener, listener) = (TcpListener::bind(own).await?, TcpListener::bind(args.listen).await?);
@@ -63,7 +64,7 @@ pub async fn run(args: Args) -> Result<()> {
     Ok(())
 }
 
-/// A zone that no device is in is held: the first time it is noted, and from then on the entry says what is so already.
+/// Appends an entry that puts a zone without devices on hold. Only the first such entry changes the state.
 async fn write(State(node): State<RaftNode>, body: String) -> StatusCode {
     let command = Command::HoldZone { zone: "bench".to_owned(), held: true, actor: body };
     match node.propose(command, None).await {

@@ -1,4 +1,4 @@
-//! The kitchen in which leaders and brokers are lost: orders that come in all the time, and an ear at both brokers.
+//! The kitchen for the failover trials, with a steady flow of orders and a listener on both brokers.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -11,64 +11,78 @@ use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::super::ear::{Ear, Heard, Said};
-use super::super::kitchen::Open;
+use super::super::kitchen::RunningKitchen;
+use super::super::listener::{BrokerListener, MessageContent, ReceivedMessage};
 use super::Figures;
 use brigade::cli::local::{Client, Placed, Plan};
 use brigade_protocol::{DeviceId, Op};
 
-/// Much faster than life, so that there is nearly always something to instruct.
+/// Speed relative to real time. At this speed, there is nearly always a task to start.
 const SPEED: u64 = 200;
-/// A line that has an instruction due every few milliseconds: with the demo's, most of a hand-over was waiting for work.
+/// Number of before-oven robots, and of after-oven robots. With this many devices, an instruction is needed every few milliseconds. With
+/// the demo's devices, the trials would mostly measure how long the kitchen waits for work.
 const ROBOTS: usize = 8;
 const OVENS: usize = 16;
-/// So many orders are open, as long as somebody takes them.
+/// Target number of open orders.
 const OPEN_ORDERS: usize = 90;
-/// How long the last orders may take.
+/// Maximum time for completing the last orders.
 const LAST_ORDERS: Duration = Duration::from_secs(180);
 
-/// A kitchen at work.
-pub(super) struct Dinner {
-    pub(super) open: Open,
-    /// Read again by devices that are started again.
+/// A busy kitchen.
+pub(super) struct BusyKitchen {
+    pub(super) open: RunningKitchen,
+    /// The line file, which restarted devices read again.
     _line: NamedTempFile,
-    pub(super) ear: Ear,
-    /// At which broker each device was last heard.
+    pub(super) broker_listener: BrokerListener,
+    /// Broker through which each device last sent a message.
     pub(super) at_broker: BTreeMap<DeviceId, usize>,
-    /// The highest epoch under which an instruction was heard, and how many epochs were a fault's.
+    /// Highest epoch of any instruction so far.
     pub(super) epoch: u64,
+    /// Number of different epochs seen in instructions.
     pub(super) epochs_seen: u64,
-    pub(super) epochs_asked: u64,
+    /// Number of these epochs that were caused by trials.
+    pub(super) epochs_caused: u64,
     accepted: Arc<Mutex<Vec<Placed>>>,
-    last_orders: CancellationToken,
-    guests: JoinHandle<()>,
+    stop_ordering: CancellationToken,
+    customers: JoinHandle<()>,
 }
 
-impl Dinner {
-    /// Opens the kitchen, with its files in this folder, and lets orders come.
+impl BusyKitchen {
+    /// Starts the kitchen, with its files in `keep` if given, and starts placing orders.
     pub(super) async fn begin(keep: Option<&Path>, stop: &CancellationToken) -> Result<Self> {
         let line = tempfile::NamedTempFile::with_suffix(".toml")?;
         std::fs::write(line.path(), large_line())?;
         let (line_path, keep) = (Some(line.path().to_owned()), keep.map(Path::to_owned));
         let plan = Plan { speed: SPEED, line: line_path, keep, ..Plan::default() };
-        let open = Open::start_with(plan, 2, stop).await?;
+        let open = RunningKitchen::start_with(plan, 2, stop).await?;
         let brokers: Vec<String> = open.brokers.iter().map(|broker| broker.url()).collect();
-        let ear = Ear::at(&brokers, open.site.name()).await?;
-        let (accepted, last_orders) = (Arc::default(), CancellationToken::new());
-        let guests = tokio::spawn(order(open.site.client(), Arc::clone(&accepted), last_orders.clone()));
-        let (at_broker, epoch, epochs_seen, epochs_asked) = (BTreeMap::new(), 0, 0, 0);
-        Ok(Self { open, _line: line, ear, at_broker, epoch, epochs_seen, epochs_asked, accepted, last_orders, guests })
+        let broker_listener = BrokerListener::at(&brokers, open.site.name()).await?;
+        let (accepted, stop_ordering) = (Arc::default(), CancellationToken::new());
+        let customers = tokio::spawn(place_orders(open.site.client(), Arc::clone(&accepted), stop_ordering.clone()));
+        let (at_broker, epoch, epochs_seen, epochs_caused) = (BTreeMap::new(), 0, 0, 0);
+        Ok(Self {
+            open,
+            _line: line,
+            broker_listener,
+            at_broker,
+            epoch,
+            epochs_seen,
+            epochs_caused,
+            accepted,
+            stop_ordering,
+            customers,
+        })
     }
 
-    /// Remembers what was heard. True for an instruction under an epoch that is new: a question is no instruction.
-    pub(super) fn note(&mut self, heard: &Heard) -> bool {
-        match &heard.said {
-            Said::State(_) | Said::Heartbeat => {
-                self.at_broker.insert(heard.device.clone(), heard.broker);
+    /// Records a message. Returns true for the first instruction with a new epoch. Requests for state or facts are ignored.
+    pub(super) fn note(&mut self, received: &ReceivedMessage) -> bool {
+        match &received.content {
+            MessageContent::State(_) | MessageContent::Heartbeat => {
+                self.at_broker.insert(received.device.clone(), received.broker);
                 false
             }
-            Said::Instruction(cmd) => {
-                let is_new = cmd.epoch.0 > self.epoch && !is_question(&cmd.op);
+            MessageContent::Instruction(cmd) => {
+                let is_new = cmd.epoch.0 > self.epoch && !is_query(&cmd.op);
                 if is_new {
                     self.epoch = cmd.epoch.0;
                     self.epochs_seen += 1;
@@ -78,16 +92,16 @@ impl Dinner {
         }
     }
 
-    /// Tenures that no fault brought about. The first one is nobody's fault.
+    /// Returns the number of tenures that were not caused by a trial, excluding the first tenure.
     pub(super) fn unasked_tenures(&self) -> u64 {
-        self.epochs_seen.saturating_sub(1 + self.epochs_asked)
+        self.epochs_seen.saturating_sub(1 + self.epochs_caused)
     }
 
-    /// Takes no more orders, waits for the last, and counts what became of all.
+    /// Stops placing orders, waits until all open orders have ended, and counts the results.
     pub(super) async fn end(mut self, figures: &mut Figures) -> Result<()> {
-        self.last_orders.cancel();
-        self.guests.await?;
-        let placed = self.accepted.lock().expect("no task panics while it holds this lock").clone();
+        self.stop_ordering.cancel();
+        self.customers.await?;
+        let placed = self.accepted.lock().expect("no task panics while holding this lock").clone();
         let limit = Instant::now() + LAST_ORDERS;
         while self.open.client.open_orders().await != Some(0) && Instant::now() < limit {
             self.open.processes.revive()?;
@@ -101,14 +115,14 @@ impl Dinner {
         let record = self.open.record()?;
         (figures.doubled, figures.burnt) = (record.made_twice(), record.burnt());
         if placed.is_empty() {
-            bail!("no order was taken: nothing was proved");
+            bail!("no order was accepted, so the trials prove nothing");
         }
         self.open.stop().await;
         Ok(())
     }
 }
 
-/// Devices of every kind, as a site writes them down.
+/// Returns a line file with many robots and ovens.
 fn large_line() -> String {
     let head = "kitchen = \"demo\"\nbrokers = [\"mqtt://127.0.0.1:1\"]\n".to_owned();
     let many = |name: &str, kind: &str, from: usize, count: usize| -> String {
@@ -120,25 +134,25 @@ fn large_line() -> String {
         + &many("robot", "robot.after_oven", ROBOTS + 1, ROBOTS)
 }
 
-/// What a new leader asks of everybody, before it instructs anybody.
-pub(super) fn is_question(op: &Op) -> bool {
+/// True for requests that a new leader sends to every device before it sends any instructions.
+pub(super) fn is_query(op: &Op) -> bool {
     matches!(op, Op::StateGet | Op::FactsGet)
 }
 
-/// Keeps orders coming. Who is told that an order is accepted writes it down.
-async fn order(client: Client, accepted: Arc<Mutex<Vec<Placed>>>, last_orders: CancellationToken) {
+/// Keeps placing orders, and records those that are accepted.
+async fn place_orders(client: Client, accepted: Arc<Mutex<Vec<Placed>>>, stop_ordering: CancellationToken) {
     for n in 0_u64.. {
         while client.open_orders().await.is_none_or(|open| open >= OPEN_ORDERS) {
-            if last_orders.is_cancelled() {
+            if stop_ordering.is_cancelled() {
                 return;
             }
             sleep(Duration::from_millis(50)).await;
         }
         let order = Placed { id: format!("bench-{n}"), items: vec!["margherita".to_owned(), "funghi".to_owned()] };
         if client.place(&order).await.is_ok() {
-            accepted.lock().expect("no task panics while it holds this lock").push(order);
+            accepted.lock().expect("no task panics while holding this lock").push(order);
         }
-        if last_orders.is_cancelled() {
+        if stop_ordering.is_cancelled() {
             return;
         }
     }

@@ -1,7 +1,8 @@
-//! From the loss of a leader or a broker to the next instruction at a device, many times each, and what became of the orders meanwhile.
+//! Measures the time from the loss of a leader or a broker until a device receives the next instruction. Also checks that no orders are
+//! lost.
 //!
-//! The brokers are processes of their own, so that the leader's death is no broker's. Orders come in all the time, so that there is nearly
-//! always something to instruct: what is waited for otherwise is work. Nothing waits a fixed time for the kitchen to be whole again: it is asked.
+//! The brokers are separate processes, so killing a leader does not kill a broker. Orders arrive continuously, because the measured times
+//! would otherwise include waiting for work. Each trial begins as soon as the kitchen has recovered from the previous one.
 
 mod dinner;
 mod trial;
@@ -15,93 +16,98 @@ use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use super::Spread;
-use dinner::Dinner;
+use dinner::BusyKitchen;
 
-/// What is done to the kitchen.
+/// The fault that is injected in a trial.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Fault {
-    /// kill -9 of the leader; it is started again.
+    /// The leader is killed with SIGKILL, and restarted later.
     Killed,
-    /// SIGSTOP of the leader; SIGCONT once another one is in charge.
+    /// The leader is paused with SIGSTOP until another node is in charge.
     Frozen,
-    /// The leader hands over on request.
+    /// The leader is asked to transfer its leadership.
     HandedOver,
-    /// kill -9 of the broker at which most devices are; it is started again.
+    /// The broker with the most devices is killed, and restarted later.
     Broker,
-    /// kill -9 of both at once, as when a machine dies.
+    /// The leader and the broker with the most devices are killed at the same time, as if a machine had failed.
     Machine,
 }
 
 impl Fault {
-    /// All of them, in the order in which they are measured.
+    /// All faults, in the order in which they are measured.
     pub(super) const ALL: [Self; 5] = [Self::Killed, Self::Frozen, Self::HandedOver, Self::Broker, Self::Machine];
 
-    /// In words, for tables.
+    /// Returns the name shown in tables.
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Killed => "leader killed",
             Self::Frozen => "leader frozen",
-            Self::HandedOver => "handed over",
+            Self::HandedOver => "leadership handed over",
             Self::Broker => "broker killed",
             Self::Machine => "leader and broker killed",
         }
     }
 }
 
-/// What was measured.
+/// Results of the trials.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Figures {
-    /// From the fault to the next instruction at a device: under a later epoch; or, after the loss of a broker, through another one to a
-    /// device that was at the lost one.
+    /// Time from the fault until a device receives an instruction. After the loss of a leader, instructions from earlier epochs are
+    /// ignored. After the loss of only a broker, all instructions are ignored except those that reach one of its devices through another
+    /// broker.
     pub(super) instructed_ms: BTreeMap<Fault, Spread>,
-    /// Trials without an instruction within ten seconds.
+    /// Number of trials in which no device was instructed within ten seconds.
     pub(super) silent: BTreeMap<Fault, usize>,
-    /// Tenures that nobody asked for: between two faults, or after the loss of a broker.
+    /// Number of unexpected tenures, including those that follow the loss of a broker.
     pub(super) unasked_tenures: u64,
-    /// Orders that were accepted …
+    /// Number of accepted orders.
     pub(super) accepted: usize,
-    /// … and that did not become ready.
+    /// Number of accepted orders that did not become ready.
     pub(super) lost: usize,
-    /// Attempts started twice and items delivered twice, by the devices' record.
+    /// Number of attempts started twice, plus the number of items delivered twice, according to the devices' record.
     pub(super) doubled: usize,
-    /// Pizzas that burnt, by the devices' record: this kitchen is 200 times as fast as life, so a second without instructions is three minutes in a hot oven.
+    /// Number of burnt pizzas, according to the devices' record. At 200 times real-time speed, one second without instructions corresponds
+    /// to more than three minutes in a hot oven.
     pub(super) burnt: usize,
 }
 
-/// Does each of these so many times to a kitchen at work. Who wants to know more of a trial finds the replicas' logs in `keep`.
+/// Injects each fault `trials` times in a busy kitchen. If `keep` is given, the replicas' logs are kept there.
 pub(super) async fn measure(trials: u32, keep: Option<&Path>, stop: &CancellationToken) -> Result<Figures> {
-    let mut dinner = Dinner::begin(keep, stop).await?;
+    let mut kitchen = BusyKitchen::begin(keep, stop).await?;
     let mut figures = Figures::default();
     for fault in Fault::ALL {
         let (mut took, mut silent) = (Vec::new(), 0);
         for trial in 1..=trials {
-            match dinner.trial(fault).await? {
+            match kitchen.trial(fault).await? {
                 Some(span) => took.push(span),
                 None => {
                     silent += 1;
-                    super::say_when(&format!("{}, trial {trial}: no instruction within {PATIENCE:?}", fault.name()));
+                    super::print_timestamped(&format!(
+                        "{}, trial {trial}: no instruction within {PATIENCE:?}",
+                        fault.name()
+                    ));
                 }
             }
         }
         figures.instructed_ms.insert(fault, Spread::of_spans(&took));
         figures.silent.insert(fault, silent);
     }
-    figures.unasked_tenures = dinner.unasked_tenures();
-    dinner.end(&mut figures).await?;
+    figures.unasked_tenures = kitchen.unasked_tenures();
+    kitchen.end(&mut figures).await?;
     Ok(figures)
 }
 
 impl Figures {
-    /// What became of the orders meanwhile.
+    /// Prints a summary of the orders in all trials.
     pub(super) fn print(&self) {
         let silent: usize = self.silent.values().sum();
         println!(
-            "  {} orders accepted: {} lost, {} doubled, {} burnt; {silent} trials without an instruction, {} tenures that nobody asked for",
+            "  {} orders accepted: {} lost, {} made twice, {} burnt; {silent} trials without an instruction, {} unexpected tenures",
             self.accepted, self.lost, self.doubled, self.burnt, self.unasked_tenures
         );
     }
 }
 
-/// How long an instruction is waited for.
+/// Maximum time to wait for an instruction.
 const PATIENCE: Duration = Duration::from_secs(10);

@@ -1,4 +1,4 @@
-//! One trial: the kitchen is whole, something is lost, an instruction comes, and what was lost comes back.
+//! One trial: wait until the kitchen is healthy, inject a fault, wait for an instruction, and repair the fault.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -8,27 +8,27 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
-use super::super::ear::Said;
 use super::super::http1::Connection;
-use super::dinner::{Dinner, is_question};
+use super::super::listener::MessageContent;
+use super::dinner::{BusyKitchen, is_query};
 use super::{Fault, PATIENCE};
 
-/// How long the kitchen may take to be whole again.
-const WHOLE: Duration = Duration::from_secs(60);
-/// How far behind a replica may be, in entries, to count as caught up.
+/// Maximum time for the kitchen to recover.
+const RECOVERY_MAX: Duration = Duration::from_secs(60);
+/// Maximum lag at which a replica is considered caught up, in log entries.
 const LAG: u64 = 20;
-/// How long one answer may take while it is asked whether all is well.
-const ANSWER: Duration = Duration::from_millis(500);
-/// A fault comes at any moment between two heartbeats.
-const MOMENTS_MS: u64 = 200;
+/// Time limit for each step of the health check.
+const CHECK_STEP_MAX: Duration = Duration::from_millis(500);
+/// Maximum random delay before a fault, in milliseconds. The delay ensures that faults can occur at any point between two heartbeats.
+const FAULT_DELAY_MS_MAX: u64 = 200;
 
-impl Dinner {
-    /// Breaks something once. How long it took until the next instruction; None if none came.
+impl BusyKitchen {
+    /// Injects a fault. Returns the time until the next instruction, or None if there was none.
     pub(super) async fn trial(&mut self, fault: Fault) -> Result<Option<Duration>> {
-        self.wait_until_whole().await?;
-        sleep(Duration::from_millis(rand::random_range(0..MOMENTS_MS))).await;
-        while let Some(heard) = self.ear.try_next() {
-            self.note(&heard);
+        self.wait_until_healthy().await?;
+        sleep(Duration::from_millis(rand::random_range(0..FAULT_DELAY_MS_MAX))).await;
+        while let Some(received) = self.broker_listener.try_next() {
+            self.note(&received);
         }
         match fault {
             Fault::Killed => self.kill_leader().await,
@@ -43,14 +43,14 @@ impl Dinner {
         let leader = self.open.leader().await?;
         let at = Instant::now();
         self.kill_replica(leader)?;
-        let took = self.until_next_tenure(at).await;
+        let took = self.wait_for_next_tenure(at).await;
         self.open.processes.restart(leader)?;
         Ok(took)
     }
 
     fn kill_replica(&mut self, node: u64) -> Result<()> {
         if !self.open.processes.kill(node)? {
-            bail!("node {node} was not there to be killed");
+            bail!("can't kill node {node}: it is not running");
         }
         Ok(())
     }
@@ -60,25 +60,25 @@ impl Dinner {
         let at = Instant::now();
         self.kill_replica(leader)?;
         self.open.brokers[broker].kill()?;
-        let took = self.until_next_tenure(at).await;
+        let took = self.wait_for_next_tenure(at).await;
         self.open.processes.restart(leader)?;
-        self.open.brokers[broker].revive().await?;
+        self.open.brokers[broker].restart().await?;
         Ok(took)
     }
 
-    /// The broker at which most devices are.
+    /// Returns the broker with the most devices.
     fn busiest_broker(&self) -> Result<usize> {
         let devices = |broker: &usize| self.at_broker.values().filter(|at| *at == broker).count();
-        (0..self.open.brokers.len()).max_by_key(devices).context("there is a broker")
+        (0..self.open.brokers.len()).max_by_key(devices).context("the kitchen has no broker")
     }
 
     async fn freeze_leader(&mut self) -> Result<Option<Duration>> {
         let leader = self.open.leader().await?;
         let pid = self.open.processes.pid(leader).and_then(|pid| Pid::from_raw(pid as i32));
-        let pid = pid.context("the leader runs")?;
+        let pid = pid.context("the leader is not running")?;
         let at = Instant::now();
         kill_process(pid, Signal::STOP)?;
-        let took = self.until_next_tenure(at).await;
+        let took = self.wait_for_next_tenure(at).await;
         kill_process(pid, Signal::CONT)?;
         Ok(took)
     }
@@ -86,70 +86,74 @@ impl Dinner {
     async fn hand_over(&mut self) -> Result<Option<Duration>> {
         let mut api = Connection::open(self.open.leader_address().await?).await?;
         let at = Instant::now();
-        let asked = tokio::spawn(async move { api.ask("POST", "/v1/cluster/transfer", "{}").await });
-        let took = self.until_next_tenure(at).await;
-        let answer = timeout(PATIENCE, asked).await.context("nobody answered the wish to hand over")???;
-        if !answer.is_success() {
-            bail!("the leader did not hand over: {}", String::from_utf8_lossy(&answer.body));
+        let asked = tokio::spawn(async move { api.send("POST", "/v1/cluster/transfer", "{}").await });
+        let took = self.wait_for_next_tenure(at).await;
+        let response = timeout(PATIENCE, asked)
+            .await
+            .context("the leader did not respond to the request to transfer leadership")???;
+        if !response.is_success() {
+            bail!("the leader did not transfer leadership: {}", String::from_utf8_lossy(&response.body));
         }
         Ok(took)
     }
 
-    /// The broker with the most devices dies; some device that was there comes to another one, and is instructed through it.
+    /// Kills the broker with the most devices, and waits until one of these devices receives an instruction through another broker.
     async fn kill_broker(&mut self) -> Result<Option<Duration>> {
         let lost = self.busiest_broker()?;
         let at = Instant::now();
         self.open.brokers[lost].kill()?;
         let mut took = None;
-        let mut has_come = BTreeSet::new();
+        let mut reconnected = BTreeSet::new();
         while took.is_none()
-            && let Some(heard) = self.ear.next(at + PATIENCE).await
+            && let Some(received) = self.broker_listener.next(at + PATIENCE).await
         {
-            let was_there = self.at_broker.get(&heard.device) == Some(&lost);
-            self.note(&heard);
-            match &heard.said {
-                Said::State(_) | Said::Heartbeat if was_there && heard.broker != lost && heard.at >= at => {
-                    has_come.insert(heard.device);
+            let was_on_lost_broker = self.at_broker.get(&received.device) == Some(&lost);
+            self.note(&received);
+            match &received.content {
+                MessageContent::State(_) | MessageContent::Heartbeat
+                    if was_on_lost_broker && received.broker != lost && received.at >= at =>
+                {
+                    reconnected.insert(received.device);
                 }
-                Said::Instruction(cmd) if has_come.contains(&heard.device) && !is_question(&cmd.op) => {
-                    took = Some(heard.at - at);
+                MessageContent::Instruction(cmd) if reconnected.contains(&received.device) && !is_query(&cmd.op) => {
+                    took = Some(received.at - at);
                 }
-                Said::State(_) | Said::Heartbeat | Said::Instruction(_) => {}
+                MessageContent::State(_) | MessageContent::Heartbeat | MessageContent::Instruction(_) => {}
             }
         }
-        self.open.brokers[lost].revive().await?;
+        self.open.brokers[lost].restart().await?;
         Ok(took)
     }
 
-    async fn until_next_tenure(&mut self, at: Instant) -> Option<Duration> {
-        while let Some(heard) = self.ear.next(at + PATIENCE).await {
-            if self.note(&heard) {
-                self.epochs_asked += 1;
-                return Some(heard.at.saturating_duration_since(at));
+    async fn wait_for_next_tenure(&mut self, at: Instant) -> Option<Duration> {
+        while let Some(received) = self.broker_listener.next(at + PATIENCE).await {
+            if self.note(&received) {
+                self.epochs_caused += 1;
+                return Some(received.at.saturating_duration_since(at));
             }
         }
         None
     }
 
-    /// All replicas answer, agree who leads and have caught up, and whoever leads has instructed a device since it was asked.
-    async fn wait_until_whole(&mut self) -> Result<()> {
-        let limit = Instant::now() + WHOLE;
+    /// Waits until all replicas respond, agree on the leader and have caught up, and a device has just received an instruction.
+    async fn wait_until_healthy(&mut self) -> Result<()> {
+        let limit = Instant::now() + RECOVERY_MAX;
         while Instant::now() < limit {
             self.open.processes.check()?;
-            let whole = self.is_whole().await;
-            let instructed = self.is_anybody_instructed().await;
-            if whole && instructed {
+            let is_healthy = self.is_healthy().await;
+            let instructed = self.is_any_device_instructed().await;
+            if is_healthy && instructed {
                 return Ok(());
             }
         }
-        bail!("the kitchen was not whole again within {} s", WHOLE.as_secs())
+        bail!("the kitchen did not recover within {} s", RECOVERY_MAX.as_secs())
     }
 
-    async fn is_whole(&self) -> bool {
+    async fn is_healthy(&self) -> bool {
         let mut views = Vec::new();
         for node in self.open.site.nodes() {
-            match timeout(ANSWER, self.standing(node)).await {
-                Ok(Ok(standing)) => views.push(standing),
+            match timeout(CHECK_STEP_MAX, self.cluster_view(node)).await {
+                Ok(Ok(cluster_view)) => views.push(cluster_view),
                 Ok(Err(_)) | Err(_) => return false,
             }
         }
@@ -157,21 +161,21 @@ impl Dinner {
         views.iter().all(|(leader, applied)| leader.is_some() && *leader == views[0].0 && applied + LAG >= most)
     }
 
-    /// Who leads, and what is applied, as one replica knows it.
-    async fn standing(&self, node: u64) -> Result<(Option<u64>, u64)> {
+    /// Returns the leader and the applied index, as reported by one replica.
+    async fn cluster_view(&self, node: u64) -> Result<(Option<u64>, u64)> {
         let mut api = Connection::open(self.open.address(node)?).await?;
-        let answer = api.ask("GET", "/v1/cluster?consistency=stale", "").await?;
-        let view: Value = serde_json::from_slice(&answer.body)?;
+        let response = api.send("GET", "/v1/cluster?consistency=stale", "").await?;
+        let view: Value = serde_json::from_slice(&response.body)?;
         Ok((view["leader"].as_u64(), view.pointer("/log/applied").and_then(Value::as_u64).unwrap_or(0)))
     }
 
-    /// True once a device is instructed, within half a second from now.
-    async fn is_anybody_instructed(&mut self) -> bool {
+    /// Returns true if a device receives an instruction within half a second.
+    async fn is_any_device_instructed(&mut self) -> bool {
         let from = Instant::now();
-        while let Some(heard) = self.ear.next(from + ANSWER).await {
-            self.note(&heard);
-            let is_now = heard.at >= from;
-            if matches!(&heard.said, Said::Instruction(cmd) if is_now && !is_question(&cmd.op)) {
+        while let Some(received) = self.broker_listener.next(from + CHECK_STEP_MAX).await {
+            self.note(&received);
+            let is_now = received.at >= from;
+            if matches!(&received.content, MessageContent::Instruction(cmd) if is_now && !is_query(&cmd.op)) {
                 return true;
             }
         }

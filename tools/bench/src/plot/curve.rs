@@ -1,4 +1,4 @@
-//! Curves over two axes, as SVG.
+//! Line charts as SVG.
 
 use std::io;
 use std::ops::Range;
@@ -11,7 +11,7 @@ use plotters::prelude::*;
 /// Width and height in pixels.
 const SIZE: (u32, u32) = (760, 420);
 
-/// Colours that people with colour blindness can tell apart (Okabe and Ito).
+/// Colours that people with colour blindness can distinguish (Okabe and Ito).
 const COLOURS: [RGBColor; 7] = [
     RGBColor(0, 114, 178),
     RGBColor(213, 94, 0),
@@ -22,20 +22,19 @@ const COLOURS: [RGBColor; 7] = [
     BLACK,
 ];
 
-/// The axis on the left. The other one is always logarithmic.
+/// Scale of the y axis. The x axis is always logarithmic.
 pub(super) enum Scale {
-    /// From 0 to 100 percent.
+    /// From 0 to 100%.
     Percent,
     Logarithmic,
 }
 
-/// One curve.
 pub(super) struct Series {
     pub(super) name: &'static str,
     pub(super) points: Vec<(f64, f64)>,
 }
 
-/// A picture of some curves.
+/// A chart with several curves.
 pub(super) struct Chart {
     pub(super) title: &'static str,
     pub(super) x_title: &'static str,
@@ -44,14 +43,14 @@ pub(super) struct Chart {
     pub(super) series: Vec<Series>,
 }
 
-/// For each value the percentage of values that are at most as large, as steps.
+/// Returns the cumulative distribution as a step function: for each value, the percentage of values up to it.
 pub(super) fn shares(sorted: &[f64]) -> Vec<(f64, f64)> {
     let share = |n: usize| n as f64 * 100.0 / sorted.len() as f64;
     sorted.iter().enumerate().flat_map(|(n, value)| [(*value, share(n)), (*value, share(n + 1))]).collect()
 }
 
 impl Chart {
-    /// The picture.
+    /// Draws the chart.
     pub(super) fn svg(&self) -> String {
         let mut page = String::new();
         {
@@ -90,7 +89,7 @@ impl Chart {
         area.present()
     }
 
-    /// A logarithmic axis has no place for 0.
+    /// True if the point can be drawn. A logarithmic axis has no zero.
     fn is_visible(&self, (x, y): (f64, f64)) -> bool {
         x > 0.0 && (y > 0.0 || matches!(self.scale, Scale::Percent))
     }
@@ -109,13 +108,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_climb_to_a_hundred_percent() {
+    fn shares_rise_to_100_percent() {
         assert_eq!(shares(&[3.0, 5.0]), [(3.0, 0.0), (3.0, 50.0), (5.0, 50.0), (5.0, 100.0)]);
         assert_eq!(shares(&[]), []);
     }
 
     #[test]
-    fn chart_draws_and_names_every_curve() {
+    fn chart_contains_every_curve_and_its_label() {
         let series = |name, points| Series { name, points };
         for scale in [Scale::Logarithmic, Scale::Percent] {
             let chart = Chart {

@@ -1,7 +1,7 @@
-//! etcd: three members with the settings that it comes with, asked through its own HTTP gateway (`/v3/kv/put`).
+//! etcd: three members with default settings, used through etcd's own HTTP gateway (`/v3/kv/put`).
 //!
-//! A put is answered when a majority has it on disk (fdatasync) and the member has applied it. The gateway turns JSON into gRPC within the
-//! member's process, as its HTTP clients use it; a client of gRPC would spare that. Puts go to the leader, as orders do.
+//! A member responds to a put after a majority has stored it on disk (fdatasync) and the member has applied it. The gateway converts JSON
+//! to gRPC within the member's process. A gRPC client would avoid this cost. Puts go to the leader, as orders do.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -17,28 +17,29 @@ use tokio::time::{sleep, timeout};
 
 use super::super::Spread;
 use super::super::http1::Connection;
-use super::super::load::{self, Asks, CLIENTS};
+use super::super::load::{self, CLIENTS, WriteClient};
 use super::super::process;
 use super::{Rival, VALUE, version};
 use brigade_net::loopback::Claim;
 
 const PUT: &str = "/v3/kv/put";
-/// How long the members may take to elect.
+/// Maximum time for an election.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// After the leader's death a new put is sent to each survivor so often, and none waits for another: what the first ones wait for in vain holds nobody up.
-const AGAIN: Duration = Duration::from_millis(10);
-/// Time for a member that came back to catch up.
-const REST: Duration = Duration::from_secs(2);
+/// Interval at which new puts are sent to each surviving member after the leader is killed. The puts don't wait for each other, so a stuck
+/// put does not delay the others.
+const RETRY_INTERVAL: Duration = Duration::from_millis(10);
+/// Time for a restarted member to catch up.
+const CATCH_UP: Duration = Duration::from_secs(2);
 
-/// Measures it, or says why not.
+/// Measures etcd, or returns the reason why it can't be measured.
 pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
     let Some(program) = process::installed("etcd") else {
-        return Ok(Rival::left_out("not installed: Debian has it in etcd-server"));
+        return Ok(Rival::left_out("not installed (Debian package: etcd-server)"));
     };
     let mut members = Members::start(program).await?;
     let mut steps = Vec::new();
     for count in CLIENTS {
-        let leader = members.clients(members.leader().await?);
+        let leader = members.client_address(members.leader().await?);
         let mut clients = Vec::new();
         for n in 0..count {
             clients.push(Putter { connection: Connection::open(leader).await?, name: n, puts: 0 });
@@ -60,7 +61,7 @@ pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
     })
 }
 
-/// Three members. Dropping them kills them.
+/// A cluster of three members, which are killed when this value is dropped.
 struct Members {
     program: PathBuf,
     dir: tempfile::TempDir,
@@ -80,13 +81,13 @@ impl Members {
         Ok(members)
     }
 
-    fn clients(&self, member: usize) -> SocketAddr {
+    fn client_address(&self, member: usize) -> SocketAddr {
         self.claim.addresses()[member]
     }
 
     fn run(&self, member: usize) -> Result<Child> {
         let peer = |n: usize| format!("http://{}", self.claim.addresses()[3 + n]);
-        let clients = format!("http://{}", self.clients(member));
+        let clients = format!("http://{}", self.client_address(member));
         let cluster = (0..3).map(|n| format!("m{n}={}", peer(n))).collect::<Vec<_>>().join(",");
         let (name, data) = (format!("m{member}"), self.dir.path().join(format!("m{member}")));
         let own = peer(member);
@@ -103,12 +104,12 @@ impl Members {
         process::start(&self.program, args.as_flattened(), &[], &log(self.dir.path(), member))
     }
 
-    /// Which member leads, once one does.
+    /// Waits until a member is the leader, and returns its index.
     async fn leader(&self) -> Result<usize> {
         let limit = Instant::now() + PATIENCE;
         while Instant::now() < limit {
             for member in 0..3 {
-                let asked = timeout(Duration::from_millis(500), status(self.clients(member))).await;
+                let asked = timeout(Duration::from_millis(500), status(self.client_address(member))).await;
                 if let Ok(Ok(status)) = asked
                     && leads(&status)
                 {
@@ -117,24 +118,24 @@ impl Members {
             }
             sleep(Duration::from_millis(20)).await;
         }
-        bail!("etcd elected nobody within {} s", PATIENCE.as_secs())
+        bail!("etcd elected no leader within {} s", PATIENCE.as_secs())
     }
 
-    /// kill -9 of the leader until another member answers a put; then it comes back.
+    /// Kills the leader, measures the time until another member acknowledges a put, and restarts the killed member.
     async fn failover(&mut self) -> Result<Duration> {
         let leader = self.leader().await?;
-        let survivors: Vec<_> = (0..3).filter(|n| *n != leader).map(|n| self.clients(n)).collect();
+        let survivors: Vec<_> = (0..3).filter(|n| *n != leader).map(|n| self.client_address(n)).collect();
         let killed = Instant::now();
         self.children[leader].start_kill()?;
         let mut puts = JoinSet::new();
         let took = loop {
             if killed.elapsed() > PATIENCE {
-                bail!("etcd took no put within {} s", PATIENCE.as_secs());
+                bail!("etcd accepted no puts within {} s", PATIENCE.as_secs());
             }
             for survivor in &survivors {
                 puts.spawn(put(*survivor));
             }
-            sleep(AGAIN).await;
+            sleep(RETRY_INTERVAL).await;
             let mut ended = std::iter::from_fn(|| puts.try_join_next());
             if let Some(answered) = ended.find_map(|put| put.ok()?.ok()) {
                 break answered - killed;
@@ -144,7 +145,7 @@ impl Members {
         self.children[leader].wait().await?;
         self.children[leader] = self.run(leader)?;
         self.leader().await?;
-        sleep(REST).await;
+        sleep(CATCH_UP).await;
         Ok(took)
     }
 }
@@ -154,38 +155,38 @@ fn log(dir: &Path, member: usize) -> PathBuf {
 }
 
 async fn status(member: SocketAddr) -> Result<Value> {
-    let answer = Connection::open(member).await?.ask("POST", "/v3/maintenance/status", "{}").await?;
-    Ok(serde_json::from_slice(&answer.body)?)
+    let response = Connection::open(member).await?.send("POST", "/v3/maintenance/status", "{}").await?;
+    Ok(serde_json::from_slice(&response.body)?)
 }
 
-/// True if the member that says this leads.
+/// True if this is the status of the leader.
 fn leads(status: &Value) -> bool {
     let leader = status["leader"].as_str().filter(|id| *id != "0");
     leader.is_some() && leader == status.pointer("/header/member_id").and_then(Value::as_str)
 }
 
-/// One put on a connection of its own; when it was answered.
+/// Sends one put on a new connection, and returns the time of the response.
 async fn put(member: SocketAddr) -> Result<Instant> {
-    let answer = Connection::open(member).await?.ask("POST", PUT, &body("failover")).await?;
-    answer.is_success().then(Instant::now).context("the put was refused")
+    let response = Connection::open(member).await?.send("POST", PUT, &body("failover")).await?;
+    response.is_success().then(Instant::now).context("the put was refused")
 }
 
 fn body(key: &str) -> String {
     json!({ "key": BASE64_STANDARD.encode(key), "value": BASE64_STANDARD.encode(VALUE) }).to_string()
 }
 
-/// A client that puts one key after the other.
+/// A client that sends one put after another.
 struct Putter {
     connection: Connection,
     name: usize,
     puts: u64,
 }
 
-impl Asks for Putter {
-    async fn ask(&mut self) -> Result<bool> {
+impl WriteClient for Putter {
+    async fn send(&mut self) -> Result<bool> {
         self.puts += 1;
         let body = body(&format!("bench-{}-{}", self.name, self.puts));
-        Ok(self.connection.ask("POST", PUT, &body).await?.is_success())
+        Ok(self.connection.send("POST", PUT, &body).await?.is_success())
     }
 }
 
@@ -194,11 +195,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_leads_if_it_names_itself() {
+    fn member_is_leader_if_it_reports_itself_as_leader() {
         let status = |leader: &str| json!({ "header": { "member_id": "17" }, "leader": leader });
         assert!(leads(&status("17")));
         assert!(!leads(&status("18")));
-        assert!(!leads(&json!({ "header": { "member_id": "0" }, "leader": "0" })), "0 is nobody");
-        assert!(!leads(&json!({ "header": {} })), "a member without a leader names none");
+        assert!(!leads(&json!({ "header": { "member_id": "0" }, "leader": "0" })), "0 means no leader");
+        assert!(!leads(&json!({ "header": {} })), "the field is missing if the member does not know who the leader is");
     }
 }

@@ -1,5 +1,5 @@
-//! What an operator would otherwise build on, where it is installed: three processes each on this machine, with the client program, the
-//! clients and the size of what is kept as for orders. Each file says how its rival is set up.
+//! The compared systems: etcd, NATS JetStream and RabbitMQ. Each one is measured if it is installed, and runs as three processes on this
+//! machine. The client code, numbers of clients and payload size are the same as for orders. The file for each system describes its setup.
 
 mod etcd;
 mod nats;
@@ -14,13 +14,13 @@ use tokio_util::sync::CancellationToken;
 use super::Spread;
 use super::load::Step;
 
-/// What is kept with each request: as many bytes as an order's log entry.
+/// Payload of each write. It makes a request about as large as the log entry for an order.
 const VALUE: [u8; 128] = [b'7'; 128];
 
-/// Trials of a rival's failover for each of ours, and at least so many: each takes seconds.
+/// Divisor for the number of failover trials, because each trial takes seconds. It is also the minimum number of trials.
 const FEWER: u32 = 5;
 
-/// What was measured.
+/// Results of the measurement.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Figures {
     pub(super) etcd: Rival,
@@ -28,19 +28,19 @@ pub(super) struct Figures {
     pub(super) rabbitmq: Rival,
 }
 
-/// What one rival reached.
+/// Results for one system.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Rival {
-    /// Why there are no figures.
+    /// Reason why there are no figures.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) left_out: Option<String>,
-    /// Which release.
+    /// Installed release.
     pub(super) version: String,
-    /// When it says that something is kept.
+    /// Durability guaranteed by an acknowledgement.
     pub(super) durability: String,
-    /// One for each number of clients.
+    /// One result for each number of clients.
     pub(super) steps: Vec<Step>,
-    /// From kill -9 of its leader until another node answers a write, with the timings that it comes with.
+    /// Time from killing the leader until another node acknowledges a write, with default timeouts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) killed_ms: Option<Spread>,
 }
@@ -51,7 +51,7 @@ impl Rival {
     }
 }
 
-/// Measures every rival that is installed. One that does not come up is left out with its reason: the others' figures stand all the same.
+/// Measures every installed system. If one can't be measured, the reason is recorded, and the others are still measured.
 pub(super) async fn measure(span: Duration, trials: u32, stop: &CancellationToken) -> Result<Figures> {
     let trials = (trials / FEWER).max(FEWER);
     let or_reason = |measured: Result<Rival>| measured.unwrap_or_else(|error| Rival::left_out(format!("{error:#}")));
@@ -65,26 +65,26 @@ pub(super) async fn measure(span: Duration, trials: u32, stop: &CancellationToke
 }
 
 impl Figures {
-    /// Who they are, and why one is missing.
+    /// Prints the version and durability of each system, or the reason why it was skipped.
     pub(super) fn print(&self) {
         println!();
         for (name, rival) in self.all() {
             match &rival.left_out {
-                Some(why) => println!("  {name}: left out, {why}"),
-                None => println!("  {name}: {}; kept means {}", rival.version, rival.durability),
+                Some(why) => println!("  {name}: skipped, {why}"),
+                None => println!("  {name}: {}; durability of a write: {}", rival.version, rival.durability),
             }
         }
     }
 
-    /// All of them, with their names.
+    /// Returns all systems with their names.
     pub(super) fn all(&self) -> [(&'static str, &Rival); 3] {
         [("etcd", &self.etcd), ("NATS JetStream", &self.nats), ("RabbitMQ quorum queue", &self.rabbitmq)]
     }
 }
 
-/// The first line of what a program says of its version.
+/// Returns the first line of a program's version output.
 async fn version(program: &std::path::Path, argument: &str) -> Result<String> {
-    let said = tokio::process::Command::new(program).arg(argument).kill_on_drop(true).output().await?;
-    let text = String::from_utf8_lossy(&said.stdout);
+    let output = tokio::process::Command::new(program).arg(argument).kill_on_drop(true).output().await?;
+    let text = String::from_utf8_lossy(&output.stdout);
     Ok(text.lines().next().unwrap_or_default().trim().to_owned())
 }

@@ -1,8 +1,8 @@
-//! NATS JetStream: a stream with three replicas in files, spoken to in NATS' own text protocol.
+//! NATS JetStream: a stream with three replicas and file storage, used through the NATS text protocol.
 //!
-//! A message is published with a subject for the answer, and counts when the stream's acknowledgement is there: a majority has it. Releases
-//! before 2.10, as Debian 12 has one, can't sync each message to disk (`sync_interval: always`); there it has it in memory of the system only,
-//! and the figure says so.
+//! A message is published with a reply subject, and is counted when the stream acknowledges that a majority has stored it. Releases before
+//! 2.10, such as the one in Debian 12, can't sync each message to disk (`sync_interval: always`). With these releases, an acknowledged
+//! message may exist only in the page cache. The report says so.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -15,19 +15,19 @@ use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
 use tokio::time::{sleep, timeout};
 
-use super::super::load::{self, Asks, CLIENTS};
+use super::super::load::{self, CLIENTS, WriteClient};
 use super::super::process;
 use super::{Rival, VALUE, version};
 use brigade_net::loopback::Claim;
 
-/// How long the servers may take to find each other and place the stream.
+/// Maximum time for the servers to form a cluster and create the stream.
 const PATIENCE: Duration = Duration::from_secs(30);
 const STREAM: &str = r#"{"name":"bench","subjects":["bench"],"num_replicas":3,"storage":"file","retention":"limits"}"#;
 
-/// Measures it, or says why not.
+/// Measures NATS, or returns the reason why it can't be measured.
 pub(super) async fn measure(span: Duration) -> Result<Rival> {
     let Some(program) = process::installed("nats-server") else {
-        return Ok(Rival::left_out("not installed: Debian has it in nats-server"));
+        return Ok(Rival::left_out("not installed (Debian package: nats-server)"));
     };
     let (dir, claim) = (tempfile::tempdir()?, Claim::of(6)?);
     let syncs = can_sync(&program, dir.path()).await?;
@@ -45,7 +45,7 @@ pub(super) async fn measure(span: Duration) -> Result<Rival> {
     process::end(children).await?;
     let durability = match syncs {
         true => "synced on a majority (sync_interval: always)",
-        false => "in the system's memory on a majority: this release can't sync each message",
+        false => "in the page cache on a majority: this release can't sync each message",
     };
     let version = version(&program, "--version").await?;
     Ok(Rival { left_out: None, version, durability: durability.to_owned(), steps, killed_ms: None })
@@ -61,7 +61,7 @@ fn settings(dir: &Path, addresses: &[SocketAddr], n: usize, syncs: bool) -> Stri
     )
 }
 
-/// True if this release takes the setting that syncs each message.
+/// True if this release supports syncing each message.
 async fn can_sync(program: &Path, dir: &Path) -> Result<bool> {
     let file = dir.join("try.conf");
     let addresses = vec!["127.0.0.1:1".parse()?; 6];
@@ -76,31 +76,32 @@ fn start(program: &Path, dir: &Path, addresses: &[SocketAddr], n: usize, syncs: 
     process::start(program, ["-c".as_ref(), file.as_os_str()], &[], &dir.join(format!("n{n}.log")))
 }
 
-/// Makes the stream, once the servers have found each other; where its leader's clients are.
+/// Waits until the servers have formed a cluster, creates the stream, and returns the client address of its leader.
 async fn place_stream(addresses: &[SocketAddr]) -> Result<SocketAddr> {
     let limit = Instant::now() + PATIENCE;
-    let mut said = String::new();
+    let mut last_error = String::new();
     while Instant::now() < limit {
         match timeout(Duration::from_secs(5), created(addresses)).await {
             Ok(Ok(address)) => return Ok(address),
-            Ok(Err(error)) => said = format!("{error:#}"),
-            Err(_) => said = "no answer".to_owned(),
+            Ok(Err(error)) => last_error = format!("{error:#}"),
+            Err(_) => last_error = "no response".to_owned(),
         }
         sleep(Duration::from_millis(200)).await;
     }
-    bail!("NATS made no stream within {} s: {said}", PATIENCE.as_secs())
+    bail!("NATS did not create the stream within {} s: {last_error}", PATIENCE.as_secs())
 }
 
 async fn created(addresses: &[SocketAddr]) -> Result<SocketAddr> {
-    let mut asks = Publisher::open(addresses[0], 0).await?;
-    let answer: Value = serde_json::from_slice(&asks.request("$JS.API.STREAM.CREATE.bench", STREAM.as_bytes()).await?)?;
-    let leader = answer.pointer("/cluster/leader").and_then(Value::as_str);
-    let leader = leader.with_context(|| format!("the stream has no leader: {answer}"))?;
-    let number: usize = leader.trim_start_matches('n').parse().context("servers are named n0, n1, n2")?;
-    addresses.get(number).copied().context("the leader is none of ours")
+    let mut publisher = Publisher::open(addresses[0], 0).await?;
+    let response: Value =
+        serde_json::from_slice(&publisher.request("$JS.API.STREAM.CREATE.bench", STREAM.as_bytes()).await?)?;
+    let leader = response.pointer("/cluster/leader").and_then(Value::as_str);
+    let leader = leader.with_context(|| format!("the stream has no leader: {response}"))?;
+    let number: usize = leader.trim_start_matches('n').parse().context("the leader's name is not n0, n1 or n2")?;
+    addresses.get(number).copied().context("the leader is not one of these servers")
 }
 
-/// A client that publishes one message after the other.
+/// A client that publishes one message after another.
 struct Publisher {
     stream: BufReader<TcpStream>,
     inbox: String,
@@ -127,7 +128,7 @@ impl Publisher {
         Ok(line)
     }
 
-    /// Publishes, and waits for what is published to our own subject in answer.
+    /// Publishes a message, and waits for the reply on this client's own subject.
     async fn request(&mut self, subject: &str, payload: &[u8]) -> Result<Vec<u8>> {
         let mut message = format!("PUB {subject} {} {}\r\n", self.inbox, payload.len()).into_bytes();
         message.extend_from_slice(payload);
@@ -136,35 +137,36 @@ impl Publisher {
         loop {
             let line = self.line().await?;
             if let Some(length) = length_of(&line) {
-                let mut answer = vec![0; length + 2];
-                self.stream.read_exact(&mut answer).await?;
-                answer.truncate(length);
-                return Ok(answer);
+                let mut response = vec![0; length + 2];
+                self.stream.read_exact(&mut response).await?;
+                response.truncate(length);
+                return Ok(response);
             }
             match line.as_str() {
                 "PING" => self.stream.get_mut().write_all(b"PONG\r\n").await?,
-                line if line.starts_with("-ERR") => bail!("NATS said {line}"),
+                line if line.starts_with("-ERR") => bail!("NATS returned an error: {line}"),
                 _ => {}
             }
         }
     }
 }
 
-/// The payload's length, where a line announces a message: `MSG <subject> <sid> [reply] <bytes>`.
+/// Returns the payload length if the line announces a message: `MSG <subject> <sid> [reply] <bytes>`.
 fn length_of(line: &str) -> Option<usize> {
     line.strip_prefix("MSG ")?.rsplit(' ').next()?.parse().ok()
 }
 
-impl Asks for Publisher {
-    async fn ask(&mut self) -> Result<bool> {
-        let answer = self.request("bench", &VALUE).await?;
-        Ok(is_kept(&answer))
+impl WriteClient for Publisher {
+    async fn send(&mut self) -> Result<bool> {
+        let response = self.request("bench", &VALUE).await?;
+        Ok(is_acknowledged(&response))
     }
 }
 
-/// True for a stream's acknowledgement: it names the message's number.
-fn is_kept(answer: &[u8]) -> bool {
-    serde_json::from_slice::<Value>(answer).is_ok_and(|answer| answer["seq"].is_u64() && answer["error"].is_null())
+/// True for a stream's acknowledgement, which contains the sequence number of the message.
+fn is_acknowledged(response: &[u8]) -> bool {
+    serde_json::from_slice::<Value>(response)
+        .is_ok_and(|response| response["seq"].is_u64() && response["error"].is_null())
 }
 
 #[cfg(test)]
@@ -172,16 +174,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_says_its_length_last() {
+    fn payload_length_is_the_last_field() {
         assert_eq!(length_of("MSG _INBOX.bench0 1 27"), Some(27));
         assert_eq!(length_of("MSG _INBOX.bench0 1 some.reply 0"), Some(0));
         assert_eq!(length_of("INFO {\"a\": 7}"), None);
     }
 
     #[test]
-    fn only_a_numbered_acknowledgement_counts() {
-        assert!(is_kept(br#"{"stream":"bench","seq":7}"#));
-        assert!(!is_kept(br#"{"error":{"code":503},"seq":0}"#));
-        assert!(!is_kept(b""), "nobody hears the subject");
+    fn acknowledgement_must_have_sequence_number() {
+        assert!(is_acknowledged(br#"{"stream":"bench","seq":7}"#));
+        assert!(!is_acknowledged(br#"{"error":{"code":503},"seq":0}"#));
+        assert!(!is_acknowledged(b""), "the subject has no subscriber");
     }
 }

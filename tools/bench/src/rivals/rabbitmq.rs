@@ -1,7 +1,8 @@
-//! RabbitMQ: a quorum queue over three nodes, spoken to by STOMP (its own plugin), which is text.
+//! RabbitMQ: a quorum queue on three nodes, used through STOMP, a text protocol that a RabbitMQ plugin provides.
 //!
-//! A message is sent with a wish for a receipt, which is RabbitMQ's publisher confirm: a majority has it in its write-ahead log, synced. Clients are
-//! at the node that leads the queue. Each node has its own folder, ports and Erlang name; they share a cookie and a port mapper of their own.
+//! Each message requests a receipt, which works like a publisher confirm. RabbitMQ sends it after a majority has stored the message in the
+//! write-ahead log and synced it. Clients connect to the node that leads the queue. Each node has its own directory, ports and Erlang
+//! name. The nodes share a cookie, and a port mapper (epmd) that no other program uses.
 
 use std::fs::Permissions;
 use std::net::SocketAddr;
@@ -15,20 +16,20 @@ use tokio::net::TcpStream;
 use tokio::process::Child;
 use tokio::time::sleep;
 
-use super::super::load::{self, Asks, CLIENTS};
+use super::super::load::{self, CLIENTS, WriteClient};
 use super::super::process;
 use super::{Rival, VALUE};
 use brigade_net::loopback::Claim;
 
-/// Debian's other one, in /usr/sbin, becomes another user.
+/// The server script. Debian's wrapper in /usr/sbin would switch to another user.
 const SERVER: &str = "/usr/lib/rabbitmq/bin/rabbitmq-server";
-/// How long a node may take to start: Erlang loads some hundred modules.
+/// Maximum time for a node to start. Erlang loads hundreds of modules.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Measures it, or says why not.
+/// Measures RabbitMQ, or returns the reason why it can't be measured.
 pub(super) async fn measure(span: Duration) -> Result<Rival> {
     let Some(epmd) = process::installed("epmd").filter(|_| Path::new(SERVER).is_file()) else {
-        return Ok(Rival::left_out("not installed: Debian has it in rabbitmq-server"));
+        return Ok(Rival::left_out("not installed (Debian package: rabbitmq-server)"));
     };
     let (dir, claim) = (tempfile::tempdir()?, Claim::of(10)?);
     let ports = Ports(claim.addresses());
@@ -37,10 +38,10 @@ pub(super) async fn measure(span: Duration) -> Result<Rival> {
     std::fs::set_permissions(&cookie, Permissions::from_mode(0o400))?;
     let mapper = ["-port", &ports.mapper().to_string(), "-address", "127.0.0.1"];
     let mut children = vec![process::start(&epmd, mapper, &[], &dir.path().join("epmd.log"))?];
-    // One after the other: the first founds the cluster, the others join it.
+    // Start the nodes one after another: the first creates the cluster, and the others join it.
     for n in 0..3 {
         children.push(start(dir.path(), &ports, n)?);
-        wait_until_it_listens(ports.stomp(n), &mut children).await?;
+        wait_until_listening(ports.stomp(n), &mut children).await?;
     }
     let mut first = Sender::open(ports.stomp(0)).await?;
     first.declare().await?;
@@ -57,7 +58,7 @@ pub(super) async fn measure(span: Duration) -> Result<Rival> {
     Ok(Rival { left_out: None, version: first.server, durability, steps, killed_ms: None })
 }
 
-/// Which address is for what.
+/// Assigns a purpose to each of the claimed addresses.
 struct Ports<'a>(&'a [SocketAddr]);
 
 impl Ports<'_> {
@@ -97,14 +98,14 @@ fn start(dir: &Path, ports: &Ports, n: usize) -> Result<Child> {
     let path = |name: &str| own.join(name).to_string_lossy().into_owned();
     let environment = [
         ("HOME", dir.to_string_lossy().into_owned()),
-        // The script then becomes the server, so that what we end is not its shell.
+        // With this variable, the script replaces itself with the server. Killing the child then kills the server, not just a shell.
         ("RUNNING_UNDER_SYSTEMD", "true".to_owned()),
         ("ERL_EPMD_PORT", ports.mapper().to_string()),
         ("RABBITMQ_NODENAME", format!("n{n}@localhost")),
         ("RABBITMQ_DIST_PORT", ports.nodes(n).to_string()),
         ("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "-kernel inet_dist_use_interface {127,0,0,1}".to_owned()),
         ("RABBITMQ_CONFIG_FILE", path("rabbitmq.conf")),
-        // What a site has set up is not this one's.
+        // Ignore the RabbitMQ configuration of this machine.
         ("RABBITMQ_CONF_ENV_FILE", "/dev/null".to_owned()),
         ("RABBITMQ_ENABLED_PLUGINS_FILE", path("plugins")),
         ("RABBITMQ_MNESIA_BASE", path("mnesia")),
@@ -114,12 +115,12 @@ fn start(dir: &Path, ports: &Ports, n: usize) -> Result<Child> {
     process::start(Path::new(SERVER), [""; 0], &environment, &dir.join(format!("n{n}.log")))
 }
 
-async fn wait_until_it_listens(address: SocketAddr, children: &mut [Child]) -> Result<()> {
+async fn wait_until_listening(address: SocketAddr, children: &mut [Child]) -> Result<()> {
     let limit = Instant::now() + PATIENCE;
     while TcpStream::connect(address).await.is_err() {
         for child in children.iter_mut() {
             if let Some(status) = child.try_wait()? {
-                bail!("a process of RabbitMQ ended by itself: {status}");
+                bail!("a RabbitMQ process exited unexpectedly: {status}");
             }
         }
         if Instant::now() > limit {
@@ -130,7 +131,7 @@ async fn wait_until_it_listens(address: SocketAddr, children: &mut [Child]) -> R
     Ok(())
 }
 
-/// A client that sends one message after the other.
+/// A client that sends one message after another.
 struct Sender {
     stream: BufReader<TcpStream>,
     server: String,
@@ -144,30 +145,30 @@ impl Sender {
         let mut sender = Self { stream: BufReader::new(stream), server: String::new(), receipts: 0 };
         let hello = frame("CONNECT", &["accept-version:1.2", "host:/", "login:guest", "passcode:guest"], &[]);
         sender.stream.get_mut().write_all(&hello).await?;
-        let welcome = sender.answer("CONNECTED").await?;
+        let welcome = sender.expect_frame("CONNECTED").await?;
         sender.server = header(&welcome, "server").unwrap_or_default().replace('/', " ");
         Ok(sender)
     }
 
-    /// Makes the queue: who subscribes to one says what it is to be. Nobody reads from it.
+    /// Creates the queue by subscribing to it with the queue's properties. Unsubscribes again, because nothing reads from the queue.
     async fn declare(&mut self) -> Result<()> {
         let queue = ["id:0", "destination:/queue/bench", "durable:true", "auto-delete:false"];
         let made = [&queue[..], &["ack:client", "x-queue-type:quorum", "receipt:made"]].concat();
         let left = [&queue[..], &["receipt:left"]].concat();
         for (command, headers) in [("SUBSCRIBE", made), ("UNSUBSCRIBE", left)] {
             self.stream.get_mut().write_all(&frame(command, &headers, &[])).await?;
-            self.answer("RECEIPT").await?;
+            self.expect_frame("RECEIPT").await?;
         }
         Ok(())
     }
 
-    /// The next frame, which must be of this kind.
-    async fn answer(&mut self, wanted: &str) -> Result<String> {
+    /// Reads the next frame. Fails if it has another command.
+    async fn expect_frame(&mut self, wanted: &str) -> Result<String> {
         let mut bytes = Vec::new();
         self.stream.read_until(0, &mut bytes).await?;
         let text = String::from_utf8_lossy(&bytes).trim_matches(['\0', '\n']).to_owned();
         let is_wanted = text.lines().next() == Some(wanted);
-        is_wanted.then_some(()).with_context(|| format!("RabbitMQ did not answer {wanted}: {text:?}"))?;
+        is_wanted.then_some(()).with_context(|| format!("RabbitMQ did not respond with {wanted}: {text:?}"))?;
         Ok(text)
     }
 }
@@ -183,15 +184,15 @@ fn header<'a>(frame: &'a str, name: &str) -> Option<&'a str> {
     frame.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
 }
 
-impl Asks for Sender {
-    async fn ask(&mut self) -> Result<bool> {
+impl WriteClient for Sender {
+    async fn send(&mut self) -> Result<bool> {
         self.receipts += 1;
         let receipt = format!("receipt:{}", self.receipts);
-        // Of the queue that is there: /queue/… would declare it again.
+        // Use the existing queue. The destination /queue/… would declare it again.
         let message = frame("SEND", &["destination:/amq/queue/bench", "persistent:true", &receipt], &VALUE);
         self.stream.get_mut().write_all(&message).await?;
-        let answer = self.answer("RECEIPT").await?;
-        Ok(header(&answer, "receipt-id").and_then(|id| id.parse().ok()) == Some(self.receipts))
+        let response = self.expect_frame("RECEIPT").await?;
+        Ok(header(&response, "receipt-id").and_then(|id| id.parse().ok()) == Some(self.receipts))
     }
 }
 
@@ -200,11 +201,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_frame_ends_with_a_zero_and_shows_its_headers() {
+    fn frame_contains_headers_and_ends_with_zero() {
         let sent = frame("SEND", &["destination:/q", "receipt:7"], b"x");
         assert_eq!(sent, b"SEND\ndestination:/q\nreceipt:7\n\nx\0");
-        let answer = "RECEIPT\nreceipt-id:7";
-        assert_eq!(header(answer, "receipt-id"), Some("7"));
-        assert_eq!(header(answer, "receipt"), None);
+        let response = "RECEIPT\nreceipt-id:7";
+        assert_eq!(header(response, "receipt-id"), Some("7"));
+        assert_eq!(header(response, "receipt"), None);
     }
 }

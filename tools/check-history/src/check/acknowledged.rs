@@ -1,14 +1,14 @@
-//! Invariant 6: an acknowledged write is seen by everybody who asks later, whatever dies in between.
+//! Invariant 6: once a write is acknowledged, every later read reflects it, whatever faults occur.
 
 use std::collections::BTreeMap;
 
 use super::Violation;
 use crate::{Answer, Ask, Call, History, calls};
 
-/// When something was acknowledged, and where that stands.
+/// Time and line number of an acknowledgement.
 type Acknowledged = (u64, usize);
 
-/// What was acknowledged about an order.
+/// Acknowledged writes of an order.
 #[derive(Default)]
 struct Promises {
     placed: Option<Acknowledged>,
@@ -16,8 +16,8 @@ struct Promises {
     collected: Option<Acknowledged>,
 }
 
-/// Compares each answer with what was acknowledged before its call began.
-pub(super) fn acknowledged_stays(history: &History) -> Result<(), Violation> {
+/// Compares each response with the writes that had been acknowledged when the request was sent.
+pub(super) fn acknowledged_writes_persist(history: &History) -> Result<(), Violation> {
     let calls = calls(history);
     let mut promises: BTreeMap<&str, Promises> = BTreeMap::new();
     for call in &calls {
@@ -42,7 +42,7 @@ fn judge_call(call: &Call<'_>, promises: &BTreeMap<&str, Promises>) -> Result<()
     let (Some(answer), Some(promises)) = (call.answer, promises.get(call.ask.order())) else { return Ok(()) };
     let before = |promise: Option<Acknowledged>| promise.filter(|(at, _)| *at < call.from_ms);
     let broken = |promise: Acknowledged, what: &str| {
-        let why = format!("order {} was {what}, and a later answer denies it", call.ask.order());
+        let why = format!("order {} was {what}, but a later response contradicts this", call.ask.order());
         Err(Violation::new(why, [promise.1].into_iter().chain(call.answer_line)))
     };
     match answer {
@@ -75,26 +75,30 @@ mod tests {
     use crate::testing::{call, cancel, history, place, placed, refused, show, shown};
 
     #[test]
-    fn what_was_acknowledged_and_is_seen_later_is_fine() {
+    fn later_read_showing_acknowledged_order_is_allowed() {
         let calls = [call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, show(), shown("ACCEPTED"))];
-        assert_eq!(acknowledged_stays(&history(calls.concat())), Ok(()));
-        let at_once =
+        assert_eq!(acknowledged_writes_persist(&history(calls.concat())), Ok(()));
+        let concurrent =
             [call(1, 1, 5, place("quick"), placed(true)), call(2, 3, 4, show(), refused("unknown-order", None))];
-        assert_eq!(acknowledged_stays(&history(at_once.concat())), Ok(()), "it was not acknowledged yet");
+        assert_eq!(
+            acknowledged_writes_persist(&history(concurrent.concat())),
+            Ok(()),
+            "the order was not acknowledged yet"
+        );
     }
 
     #[test]
-    fn an_accepted_order_that_is_forgotten_is_found() {
+    fn forgotten_order_is_violation() {
         let denied =
             [call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, show(), refused("unknown-order", None))];
-        assert_eq!(acknowledged_stays(&history(denied.concat())).unwrap_err().lines, vec![2, 4]);
+        assert_eq!(acknowledged_writes_persist(&history(denied.concat())).unwrap_err().lines, vec![2, 4]);
         let again = [call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, place("quick"), placed(true))];
-        assert!(acknowledged_stays(&history(again.concat())).is_err(), "it was created a second time");
+        assert!(acknowledged_writes_persist(&history(again.concat())).is_err(), "the order was created a second time");
     }
 
     #[test]
-    fn a_cancellation_that_is_forgotten_is_found() {
+    fn forgotten_cancellation_is_violation() {
         let denied = [call(1, 1, 2, cancel(), Answer::Done), call(2, 3, 4, show(), shown("IN_PROGRESS"))];
-        assert!(acknowledged_stays(&history(denied.concat())).unwrap_err().why.contains("cancelled"));
+        assert!(acknowledged_writes_persist(&history(denied.concat())).unwrap_err().why.contains("cancelled"));
     }
 }

@@ -1,50 +1,54 @@
-//! Invariant 3: every accepted order ends in exactly one terminal state, and delivers at most one pizza for each item; a READY one
-//! delivers exactly one. Invariant 8: it ends. A run that is judged has mended everything, and looked at each order last.
+//! Invariant 3: every accepted order reaches exactly one final status. At most one pizza is delivered for each item, and exactly one if
+//! the order is READY. Invariant 8: every accepted order ends. Both checks assume that all faults have been repaired, and that each order
+//! has been queried at the end of the run.
 
 use std::collections::BTreeMap;
 
 use super::{Violation, served};
 use crate::{Answer, Ask, Call, History, calls};
 
-/// What is known of an order.
+/// Observations about one order.
 #[derive(Default)]
 pub(super) struct Order {
     pub(super) number: u64,
     items: usize,
-    /// The line that accepted it.
+    /// Line number of the response that accepted the order, or 0 if there is none.
     accepted: usize,
-    /// The end that was seen, and where.
+    /// Final status, and the line number of the response that reported it.
     pub(super) end: Option<(String, usize)>,
-    /// The line of the last look at it.
+    /// Line number of the last response about the order.
     seen: usize,
 }
 
-/// Compares what clients were told with what devices packed.
-pub(super) fn ends_once(history: &History) -> Result<(), Violation> {
+/// Compares the responses to clients with the pizzas that devices packed.
+pub(super) fn orders_end_once(history: &History) -> Result<(), Violation> {
     let orders = orders(history)?;
     let delivered = delivered(history)?;
     orders.iter().try_for_each(|(id, order)| judge_order(id, order, &delivered))
 }
 
-/// Looks for orders that were accepted and not seen to end.
-pub(super) fn all_end(history: &History) -> Result<(), Violation> {
-    // Who ends twice is told by the other check.
+/// Finds an accepted order for which no final status was reported.
+pub(super) fn all_orders_end(history: &History) -> Result<(), Violation> {
+    // `orders_end_once` reports orders that end twice.
     let orders = orders(history).unwrap_or_default();
     let open = orders.iter().find(|(_, order)| order.accepted > 0 && order.end.is_none());
     open.map_or(Ok(()), |(id, order)| {
-        Err(Violation::new(format!("order {id} was accepted and not seen to end"), [order.accepted, order.seen]))
+        Err(Violation::new(
+            format!("order {id} was accepted, but no final status was reported"),
+            [order.accepted, order.seen],
+        ))
     })
 }
 
 pub(super) fn orders(history: &History) -> Result<BTreeMap<String, Order>, Violation> {
     let mut orders: BTreeMap<String, Order> = BTreeMap::new();
     for call in calls(history) {
-        take(&mut orders, &call)?;
+        record_answer(&mut orders, &call)?;
     }
     Ok(orders)
 }
 
-fn take(orders: &mut BTreeMap<String, Order>, call: &Call<'_>) -> Result<(), Violation> {
+fn record_answer(orders: &mut BTreeMap<String, Order>, call: &Call<'_>) -> Result<(), Violation> {
     let (Some(answer), Some(line)) = (call.answer, call.answer_line) else { return Ok(()) };
     match (call.ask, answer) {
         (Ask::Place { order, items }, Answer::Placed { number, .. }) => {
@@ -58,7 +62,7 @@ fn take(orders: &mut BTreeMap<String, Order>, call: &Call<'_>) -> Result<(), Vio
             if let Some(end) = end_of(status) {
                 let before = known.end.get_or_insert((end.to_owned(), line));
                 if before.0 != end {
-                    let why = format!("order {order} ended {} and {end}", before.0);
+                    let why = format!("order {order} ended as {}, and later as {end}", before.0);
                     return Err(Violation::new(why, [before.1, line]));
                 }
             }
@@ -68,7 +72,7 @@ fn take(orders: &mut BTreeMap<String, Order>, call: &Call<'_>) -> Result<(), Vio
     Ok(())
 }
 
-/// COLLECTED is a READY order that was handed out.
+/// Returns the status if it is final, otherwise None. COLLECTED counts as READY, because it follows READY.
 fn end_of(status: &str) -> Option<&str> {
     match status {
         "READY" | "COLLECTED" => Some("READY"),
@@ -77,7 +81,7 @@ fn end_of(status: &str) -> Option<&str> {
     }
 }
 
-/// The line that packed each item. Burnt, dropped and rejected pizzas do not count.
+/// Returns the line number at which each item was recorded as packed. Ignores burnt, dropped and rejected pizzas.
 fn delivered(history: &History) -> Result<BTreeMap<(u64, u32), usize>, Violation> {
     let unfit = served::unfit(history);
     let mut delivered = BTreeMap::new();
@@ -98,7 +102,7 @@ fn judge_order(id: &str, order: &Order, delivered: &BTreeMap<(u64, u32), usize>)
     let Some((end, line)) = order.end.as_ref().filter(|_| order.accepted > 0) else { return Ok(()) };
     let missing = (0..order.items as u32).find(|item| !delivered.contains_key(&(order.number, *item)));
     match missing.filter(|_| end == "READY") {
-        Some(item) => Err(Violation::new(format!("order {id} is READY and its item {item} was not packed"), [*line])),
+        Some(item) => Err(Violation::new(format!("order {id} is READY, but its item {item} was not packed"), [*line])),
         None => Ok(()),
     }
 }
@@ -119,29 +123,29 @@ mod tests {
     }
 
     #[test]
-    fn an_order_that_is_packed_once_and_ends_is_fine() {
-        assert_eq!(ends_once(&story([packed(5, "5.0.0")], "READY")), Ok(()));
-        assert_eq!(ends_once(&story([], "CANCELLED")), Ok(()));
+    fn order_packed_once_is_allowed() {
+        assert_eq!(orders_end_once(&story([packed(5, "5.0.0")], "READY")), Ok(()));
+        assert_eq!(orders_end_once(&story([], "CANCELLED")), Ok(()));
         let rejected = Fact::Device(DeviceFact { ..did(6, "camera3", "rejected", "5.0.0") });
-        assert_eq!(ends_once(&story([packed(5, "5.0.0"), rejected, packed(7, "5.0.1")], "READY")), Ok(()));
+        assert_eq!(orders_end_once(&story([packed(5, "5.0.0"), rejected, packed(7, "5.0.1")], "READY")), Ok(()));
     }
 
     #[test]
-    fn an_order_that_does_not_end_is_found() {
-        assert_eq!(all_end(&story([], "IN_PROGRESS")).unwrap_err().lines, vec![2, 4]);
-        assert_eq!(all_end(&story([], "CANCELLED")), Ok(()));
+    fn order_without_final_status_is_violation() {
+        assert_eq!(all_orders_end(&story([], "IN_PROGRESS")).unwrap_err().lines, vec![2, 4]);
+        assert_eq!(all_orders_end(&story([], "CANCELLED")), Ok(()));
     }
 
     #[test]
-    fn an_order_that_ends_twice_is_found() {
+    fn order_with_two_final_statuses_is_violation() {
         let earlier = call(9, 50, 51, show(), shown("CANCELLED"));
-        assert!(ends_once(&story(earlier.into_iter().chain([packed(5, "5.0.0")]), "READY")).is_err());
+        assert!(orders_end_once(&story(earlier.into_iter().chain([packed(5, "5.0.0")]), "READY")).is_err());
     }
 
     #[test]
-    fn an_item_that_is_delivered_twice_or_never_is_found() {
-        let twice = ends_once(&story([packed(5, "5.0.0"), packed(6, "5.0.1")], "READY")).unwrap_err();
+    fn item_delivered_twice_or_never_is_violation() {
+        let twice = orders_end_once(&story([packed(5, "5.0.0"), packed(6, "5.0.1")], "READY")).unwrap_err();
         assert_eq!(twice.lines, vec![3, 4]);
-        assert!(ends_once(&story([], "READY")).unwrap_err().why.contains("not packed"));
+        assert!(orders_end_once(&story([], "READY")).unwrap_err().why.contains("not packed"));
     }
 }

@@ -1,12 +1,12 @@
-//! Invariant 2: no two devices, and no device twice, execute the same attempt; and no step is under way on two devices at a time: the
-//! second attempt needs proof that the first is over.
+//! Invariant 2: an attempt is executed at most once, and two devices never work on the same step at the same time. A second attempt may
+//! start only after proof that the first one has ended.
 
 use std::collections::BTreeMap;
 
 use super::Violation;
 use crate::{DeviceFact, Fact, Fault, History};
 
-/// A device at work.
+/// A running attempt.
 struct Run {
     device: String,
     att: u32,
@@ -15,18 +15,18 @@ struct Run {
 
 #[derive(Default)]
 struct Work {
-    /// The line of each attempt's start.
+    /// Line number of the fact that recorded the start of each attempt.
     starts: BTreeMap<(String, u32), usize>,
-    /// What is under way, by task.
+    /// Running attempts of each task.
     runs: BTreeMap<String, Vec<Run>>,
 }
 
-/// Follows every start to its end.
+/// Tracks every attempt from its start to its end.
 pub(super) fn executed_once(history: &History) -> Result<(), Violation> {
     let mut work = Work::default();
-    for told in history.all() {
-        match &told.fact {
-            Fact::Device(fact) => work.see(told.line, fact)?,
+    for numbered in history.all() {
+        match &numbered.fact {
+            Fact::Device(fact) => work.check_fact(numbered.line, fact)?,
             Fact::Fault(fact) if fact.fault == Fault::PowerCut => work.runs.clear(),
             Fact::Fault(_) | Fact::Client(_) | Fact::Replica(_) | Fact::Broker(_) | Fact::Backend(_) => {}
         }
@@ -35,7 +35,7 @@ pub(super) fn executed_once(history: &History) -> Result<(), Violation> {
 }
 
 impl Work {
-    fn see(&mut self, line: usize, fact: &DeviceFact) -> Result<(), Violation> {
+    fn check_fact(&mut self, line: usize, fact: &DeviceFact) -> Result<(), Violation> {
         match (fact.event.as_str(), fact.attempt()) {
             ("started", Some((task, att))) => self.start(line, &fact.device, task, att),
             ("finished" | "failed" | "cancelled", Some((task, att))) => {
@@ -43,7 +43,7 @@ impl Work {
                 runs.retain(|run| run.device != fact.device || run.att != att);
                 Ok(())
             }
-            // Without power nothing moves.
+            // A device that has lost power has stopped.
             ("booted" | "unpowered", _) => {
                 self.runs.values_mut().for_each(|runs| runs.retain(|run| run.device != fact.device));
                 Ok(())
@@ -54,11 +54,11 @@ impl Work {
 
     fn start(&mut self, line: usize, device: &str, task: &str, att: u32) -> Result<(), Violation> {
         if let Some(before) = self.starts.insert((task.to_owned(), att), line) {
-            return Err(Violation::new(format!("attempt {att} at {task} was started twice"), [before, line]));
+            return Err(Violation::new(format!("attempt {att} of {task} was started twice"), [before, line]));
         }
         let runs = self.runs.entry(task.to_owned()).or_default();
         if let Some(other) = runs.first() {
-            let why = format!("{task} was under way on {} when {device} started it", other.device);
+            let why = format!("{task} was running on {} when {device} started it", other.device);
             return Err(Violation::new(why, [other.line, line]));
         }
         runs.push(Run { device: device.to_owned(), att, line });
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_attempt_after_the_first_is_over_is_fine() {
+    fn second_attempt_after_end_of_first_is_allowed() {
         for over in
             [ended(2, "robot1", "failed", 1), Fact::Device(did(2, "robot1", "booted", "")), fault(2, Fault::PowerCut)]
         {
@@ -89,13 +89,13 @@ mod tests {
     }
 
     #[test]
-    fn an_attempt_that_is_started_twice_is_found() {
+    fn attempt_started_twice_is_violation() {
         let twice = [started(1, "robot1", 1), ended(2, "robot1", "finished", 1), started(3, "robot2", 1)];
         assert_eq!(executed_once(&history(twice)).unwrap_err().lines, vec![1, 3]);
     }
 
     #[test]
-    fn a_step_that_is_under_way_twice_is_found() {
+    fn step_running_on_two_devices_is_violation() {
         let both = [started(1, "robot1", 1), started(2, "robot2", 2)];
         assert_eq!(executed_once(&history(both)).unwrap_err().lines, vec![1, 2]);
     }

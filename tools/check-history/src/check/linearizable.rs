@@ -1,8 +1,8 @@
-//! The order API is linearizable, order by order: there is one sequence of its calls, each taking effect between its beginning and its
-//! answer, that the specification allows. A call without a known outcome may take effect at any later time, or never.
+//! The order API is linearizable for each order: its calls can be arranged in a sequence that the specification allows, in which each call
+//! takes effect between its request and its response. A call with an unknown result may take effect at any later time, or never.
 //!
-//! The search is Wing and Gong's with Lowe's memory of what was tried: "Testing and verifying concurrent objects" (1993) and "Testing
-//! for linearizability" (2017). Histories of one order are short.
+//! The search uses the algorithm by Wing and Gong ("Testing and verifying concurrent objects", 1993) with Lowe's cache of visited states
+//! ("Testing for linearizability", 2017). This is fast enough, because the history of a single order is short.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -10,46 +10,46 @@ use super::Violation;
 use super::specification::Order;
 use crate::{Answer, Ask, Call, History, calls};
 
-/// Calls of one order that the search takes: as many as its set has bits.
+/// Maximum number of calls per order. The search represents a set of calls as a bit mask of this size.
 const CALLS_MAX: usize = 128;
 
-/// Judges each order by itself.
+/// Checks each order separately.
 pub(super) fn linearizable_orders(history: &History) -> Result<(), Violation> {
     let mut by_order: BTreeMap<&str, Vec<Call<'_>>> = BTreeMap::new();
-    for call in calls(history).into_iter().filter(matters) {
+    for call in calls(history).into_iter().filter(can_affect_result) {
         by_order.entry(call.ask.order()).or_default().push(call);
     }
     by_order.iter().try_for_each(|(order, calls)| judge_order(order, calls))
 }
 
-/// What has no effect and promises nothing is left out.
-fn matters(call: &Call<'_>) -> bool {
-    let is_nothing = matches!(call.answer, Some(Answer::NotApplied { .. }));
-    let promises_nothing = matches!(call.ask, Ask::Show { stale: true, .. });
-    !is_nothing && !promises_nothing && (call.is_write() || !call.is_open())
+/// Returns false for calls that can't affect the result: those without effect, stale reads, and reads without a response.
+fn can_affect_result(call: &Call<'_>) -> bool {
+    let has_no_effect = matches!(call.answer, Some(Answer::NotApplied { .. }));
+    let is_stale_read = matches!(call.ask, Ask::Show { stale: true, .. });
+    !has_no_effect && !is_stale_read && (call.is_write() || !call.is_open())
 }
 
 fn judge_order(order: &str, calls: &[Call<'_>]) -> Result<(), Violation> {
     if calls.len() > CALLS_MAX {
-        let why = format!("order {order} has {} calls; at most {CALLS_MAX} can be judged", calls.len());
+        let why = format!("order {order} has {} calls; at most {CALLS_MAX} can be checked", calls.len());
         return Err(Violation::new(why, []));
     }
-    if Search::new(calls).finds_an_order() {
+    if Search::new(calls).finds_sequence() {
         return Ok(());
     }
-    let fewest = fewest(calls.to_vec());
-    let why = format!("no order of the calls of {order} explains their answers");
-    Err(Violation::new(why, fewest.iter().flat_map(Call::lines)))
+    let without_unneeded_reads = without_unneeded_reads(calls.to_vec());
+    let why = format!("no sequence of the calls for order {order} explains their responses");
+    Err(Violation::new(why, without_unneeded_reads.iter().flat_map(Call::lines)))
 }
 
-/// The same contradiction with as few reads as possible: without a read what is left is only easier to explain.
-fn fewest(mut calls: Vec<Call<'_>>) -> Vec<Call<'_>> {
+/// Removes reads that are not needed to show the contradiction. Writes must stay, because the responses to other calls can depend on them.
+fn without_unneeded_reads(mut calls: Vec<Call<'_>>) -> Vec<Call<'_>> {
     let mut at = 0;
     while at < calls.len() {
         let without: Vec<Call<'_>> =
             calls.iter().enumerate().filter(|(n, _)| *n != at).map(|(_, c)| c.clone()).collect();
-        let is_spare = !calls[at].is_write() && !Search::new(&without).finds_an_order();
-        if is_spare {
+        let is_unneeded = !calls[at].is_write() && !Search::new(&without).finds_sequence();
+        if is_unneeded {
             calls = without;
         } else {
             at += 1;
@@ -60,7 +60,7 @@ fn fewest(mut calls: Vec<Call<'_>>) -> Vec<Call<'_>> {
 
 struct Search<'a> {
     calls: &'a [Call<'a>],
-    /// The calls that must be in the sequence.
+    /// Set of calls that the sequence must contain.
     needed: u128,
     tried: HashSet<(u128, Order)>,
 }
@@ -71,11 +71,11 @@ impl<'a> Search<'a> {
         Self { calls, needed: needed.fold(0, |set, (at, _)| set | 1 << at), tried: HashSet::new() }
     }
 
-    fn finds_an_order(&mut self) -> bool {
-        self.go_on(0, &Order::default())
+    fn finds_sequence(&mut self) -> bool {
+        self.extend_sequence(0, &Order::default())
     }
 
-    fn go_on(&mut self, done: u128, order: &Order) -> bool {
+    fn extend_sequence(&mut self, done: u128, order: &Order) -> bool {
         if done & self.needed == self.needed {
             return true;
         }
@@ -83,13 +83,13 @@ impl<'a> Search<'a> {
             return false;
         }
         let left = |at: &usize| done & (1 << at) == 0;
-        // Whatever was answered before another call began comes before it.
+        // If one call returned before another began, it must come first.
         let first_answer = (0..self.calls.len()).filter(left).filter_map(|at| self.calls[at].to_ms).min();
         let may_be_next = |at: &usize| first_answer.is_none_or(|answer| self.calls[*at].from_ms <= answer);
         let next: Vec<usize> = (0..self.calls.len()).filter(left).filter(may_be_next).collect();
         next.into_iter().any(|at| {
             let call = &self.calls[at];
-            order.after(call.ask, call.answer).is_some_and(|order| self.go_on(done | 1 << at, &order))
+            order.after(call.ask, call.answer).is_some_and(|order| self.extend_sequence(done | 1 << at, &order))
         })
     }
 }
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn an_orderly_life_is_explained() {
+    fn sequential_calls_are_linearizable() {
         assert!(holds(&[
             call(1, 1, 2, show(), refused("unknown-order", None)),
             call(2, 3, 4, place("quick"), placed(true)),
@@ -119,23 +119,26 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_outcome_may_come_late_or_never() {
+    fn write_with_unknown_result_may_take_effect_late_or_never() {
         let lost = call(1, 1, 2, place("quick"), unknown());
         assert!(holds(&[lost.clone(), call(2, 3, 4, show(), refused("unknown-order", None))]));
         let late = call(3, 5, 6, show(), shown("ACCEPTED"));
         assert!(holds(&[lost.clone(), call(2, 3, 4, show(), refused("unknown-order", None)), late.clone()]));
-        assert!(!holds(&[lost, late, call(4, 7, 8, show(), refused("unknown-order", None))]), "it is there for good");
+        assert!(
+            !holds(&[lost, late, call(4, 7, 8, show(), refused("unknown-order", None))]),
+            "an order never disappears"
+        );
     }
 
     #[test]
-    fn a_read_that_misses_an_acknowledged_order_is_found() {
+    fn later_read_missing_acknowledged_order_is_violation() {
         let placed = call(1, 1, 2, place("quick"), placed(true));
         assert!(!holds(&[placed.clone(), call(2, 3, 4, show(), refused("unknown-order", None))]));
-        assert!(holds(&[placed, call(2, 2, 4, show(), refused("unknown-order", None))]), "they may overlap");
+        assert!(holds(&[placed, call(2, 2, 4, show(), refused("unknown-order", None))]), "the calls overlap");
     }
 
     #[test]
-    fn a_status_that_goes_back_is_found_with_the_fewest_lines() {
+    fn violation_lists_only_necessary_lines() {
         let calls = [
             call(1, 1, 2, place("quick"), placed(true)),
             call(2, 3, 4, show(), shown("ACCEPTED")),
@@ -147,19 +150,19 @@ mod tests {
     }
 
     #[test]
-    fn a_cancelled_order_that_is_made_all_the_same_is_found() {
+    fn cancelled_order_shown_as_ready_is_violation() {
         let calls = [call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, cancel(), Answer::Done)];
         assert!(holds(&calls));
         assert!(!holds(&[calls[0].clone(), calls[1].clone(), call(3, 5, 6, show(), shown("READY"))]));
     }
 
     #[test]
-    fn an_order_that_is_created_twice_is_found() {
+    fn order_created_twice_is_violation() {
         assert!(!holds(&[call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, place("quick"), placed(true)),]));
     }
 
     #[test]
-    fn an_order_whose_content_changed_is_found() {
+    fn changed_order_content_is_violation() {
         assert!(!holds(&[call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, place("other"), placed(false)),]));
     }
 }

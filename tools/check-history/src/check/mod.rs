@@ -1,4 +1,4 @@
-//! One function for each invariant that a history can show. Each is pure, and says with the fewest lines why an invariant was broken.
+//! One pure function for each invariant that can be checked in a history. A violation lists as few lines as possible.
 
 mod acknowledged;
 mod custodian;
@@ -17,12 +17,12 @@ use serde::Serialize;
 
 use super::History;
 
-/// Why an invariant does not hold.
+/// A violated invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Violation {
-    /// A sentence.
+    /// Explanation, in one sentence.
     pub why: String,
-    /// The lines of the history that show it.
+    /// Line numbers of the facts that prove the violation.
     pub lines: Vec<usize>,
 }
 
@@ -32,36 +32,51 @@ impl Violation {
     }
 }
 
-/// What became of one invariant.
+/// Result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Judgement {
-    /// Its name.
     pub invariant: &'static str,
-    /// What it says.
+    /// Description of the invariant.
     pub says: &'static str,
-    /// Why it does not hold, if it does not.
+    /// The violation, if there is one.
     pub violation: Option<Violation>,
 }
 
 type Check = fn(&History) -> Result<(), Violation>;
 
-/// Name, what it says, and the function. Numbers are those of docs/scenarios.md.
+/// Name, description and function of each check. The numbers refer to docs/develop/reliability.md.
 const INVARIANTS: &[(&str, &str, Check)] = &[
-    ("1-one-custodian", "a pizza is in one place, and a slot holds one pizza", custodian::one_custodian),
-    ("2-executed-once", "no attempt is executed twice, no step by two devices at a time", executed::executed_once),
-    ("3-ends-once", "every accepted order ends once and delivers each item once", ends::ends_once),
-    ("4-entries-sound", "nothing is loaded without a reserved exit, and the state is sound", entries::entries_sound),
-    ("5-former-refused", "no device obeys a controller that has been replaced", refused::former_refused),
-    ("5-leased-starts", "nothing starts but what a lease of the highest epoch names", started::leased_starts),
-    ("6-acknowledged-stays", "what was acknowledged is seen ever after", acknowledged::acknowledged_stays),
-    ("7-outcomes-in-order", "the backend learns every outcome, in order and without gap", outcomes::outcomes_in_order),
-    ("8-all-end", "every accepted order is seen to end", ends::all_end),
+    (
+        "1-one-custodian",
+        "a pizza is in at most one place, and a slot holds at most one pizza",
+        custodian::one_custodian,
+    ),
+    (
+        "2-executed-once",
+        "no attempt is executed twice, and no step by two devices at the same time",
+        executed::executed_once,
+    ),
+    ("3-ends-once", "every accepted order ends once and delivers each item once", ends::orders_end_once),
+    (
+        "4-entries-sound",
+        "no pizza is loaded without a reserved exit, and the kitchen's state is valid",
+        entries::invariants_hold,
+    ),
+    ("5-former-refused", "no device obeys a controller that has been replaced", refused::outdated_instructions_refused),
+    ("5-leased-starts", "a task starts only if a lease from the highest epoch lists it", started::leased_starts),
+    ("6-acknowledged-stays", "acknowledged changes stay visible", acknowledged::acknowledged_writes_persist),
+    (
+        "7-outcomes-in-order",
+        "the backend receives every outcome, in order and without gaps",
+        outcomes::outcomes_in_order,
+    ),
+    ("8-all-end", "every accepted order ends", ends::all_orders_end),
     ("9-replicas-agree", "replicas at the same index have the same state", replicas::replicas_agree),
-    ("10-fit-to-eat", "nothing that burnt, fell or was rejected is handed out", served::nothing_unfit_is_served),
-    ("linearizable-orders", "the order API behaves as if there were one kitchen", linearizable::linearizable_orders),
+    ("10-fit-to-eat", "no READY order contains a burnt, dropped or rejected pizza", served::nothing_unfit_is_served),
+    ("linearizable-orders", "the order API is linearizable for each order", linearizable::linearizable_orders),
 ];
 
-/// Runs every invariant over a history.
+/// Checks every invariant.
 pub fn judge(history: &History) -> Vec<Judgement> {
     let judged = |(invariant, says, check): &(&'static str, &'static str, Check)| Judgement {
         invariant,

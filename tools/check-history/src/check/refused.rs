@@ -1,39 +1,39 @@
-//! Invariant 5, its other half: what a controller says that has been replaced is refused. A device answers each instruction before it does
-//! anything else, so what follows an instruction of a lower epoch than it has seen must be its refusal.
+//! Invariant 5, second part: devices refuse instructions from a replaced controller. A device responds to each instruction before it does
+//! anything else. After an instruction with an outdated epoch, the next fact recorded by the device must therefore be the refusal.
 
 use std::collections::BTreeMap;
 
 use super::Violation;
 use crate::{DeviceFact, History};
 
-/// What a device has seen in this life.
+/// State of a device since its last boot.
 #[derive(Default)]
-struct Life {
+struct DeviceState {
     fence: u64,
-    /// An instruction of a former tenure that is not refused yet: its id and line.
+    /// ID and line number of an instruction from an earlier tenure that the device has not refused yet.
     due: Option<(String, usize)>,
 }
 
-/// Follows each instruction of a former tenure to its refusal.
-pub(super) fn former_refused(history: &History) -> Result<(), Violation> {
-    let mut lives: BTreeMap<&str, Life> = BTreeMap::new();
+/// Checks that instructions from earlier tenures are refused.
+pub(super) fn outdated_instructions_refused(history: &History) -> Result<(), Violation> {
+    let mut devices: BTreeMap<&str, DeviceState> = BTreeMap::new();
     for (line, fact) in history.devices() {
-        let life = lives.entry(&fact.device).or_default();
+        let device = devices.entry(&fact.device).or_default();
         match fact.event.as_str() {
-            "booted" => *life = Life::default(),
-            "instructed" | "fenced" | "leased" | "refused" | "started" => life.see(line, fact)?,
+            "booted" => *device = DeviceState::default(),
+            "instructed" | "fenced" | "leased" | "refused" | "started" => device.check_fact(line, fact)?,
             _ => {}
         }
     }
     Ok(())
 }
 
-impl Life {
-    fn see(&mut self, line: usize, fact: &DeviceFact) -> Result<(), Violation> {
+impl DeviceState {
+    fn check_fact(&mut self, line: usize, fact: &DeviceFact) -> Result<(), Violation> {
         if let Some((id, since)) = self.due.take()
             && (fact.event != "refused" || fact.id.as_ref() != Some(&id))
         {
-            let why = format!("{} obeyed {id} of a controller that had been replaced", fact.device);
+            let why = format!("{} obeyed {id} from a controller that had been replaced", fact.device);
             return Err(Violation::new(why, [since, line]));
         }
         let epoch = fact.epoch.unwrap_or(self.fence);
@@ -65,19 +65,25 @@ mod tests {
     }
 
     #[test]
-    fn a_former_controllers_word_is_refused_before_anything_else() {
+    fn outdated_instruction_must_be_refused_immediately() {
         let obeyed = [fenced(1, 9), instructed(2, "5-0", 4), instructed(3, "9-0", 9)];
-        assert_eq!(former_refused(&history(obeyed)).unwrap_err().lines, vec![2, 3]);
+        assert_eq!(outdated_instructions_refused(&history(obeyed)).unwrap_err().lines, vec![2, 3]);
         let fine = [fenced(1, 9), instructed(2, "5-0", 4), refused(3, "5-0"), instructed(4, "9-0", 9)];
-        assert_eq!(former_refused(&history(fine)), Ok(()));
+        assert_eq!(outdated_instructions_refused(&history(fine)), Ok(()));
         let another = [fenced(1, 9), instructed(2, "5-0", 4), refused(3, "6-0")];
-        assert!(former_refused(&history(another)).unwrap_err().why.contains("5-0"));
+        assert!(outdated_instructions_refused(&history(another)).unwrap_err().why.contains("5-0"));
     }
 
     #[test]
-    fn the_present_one_is_obeyed_and_a_new_life_has_seen_nobody() {
-        assert_eq!(former_refused(&history([fenced(1, 9), instructed(2, "9-0", 9), fenced(3, 10)])), Ok(()));
+    fn instruction_with_current_epoch_or_after_reboot_is_allowed() {
+        assert_eq!(
+            outdated_instructions_refused(&history([fenced(1, 9), instructed(2, "9-0", 9), fenced(3, 10)])),
+            Ok(())
+        );
         let booted = Fact::Device(did(2, "robot1", "booted", ""));
-        assert_eq!(former_refused(&history([fenced(1, 9), booted, instructed(3, "5-0", 4), fenced(4, 9)])), Ok(()));
+        assert_eq!(
+            outdated_instructions_refused(&history([fenced(1, 9), booted, instructed(3, "5-0", 4), fenced(4, 9)])),
+            Ok(())
+        );
     }
 }

@@ -1,14 +1,14 @@
-//! Invariant 9: two replicas that have applied the same log index have the same state, bit for bit, as far as their digests tell.
+//! Invariant 9: replicas that have applied the same log index have identical state, as shown by their digests.
 
 use std::collections::BTreeMap;
 
 use super::Violation;
 use crate::{History, ReplicaDeed};
 
-/// A digest, with who told it first and on which line.
+/// For each log index: the digest, and the replica and line that first recorded it.
 type Digests = BTreeMap<u64, (u32, u64, usize)>;
 
-/// Compares the digests of each index: of what an entry changed, and of the whole state.
+/// Compares the replicas' digests at each index: the digest of the entry's changes, and the digest of the whole state.
 pub(super) fn replicas_agree(history: &History) -> Result<(), Violation> {
     let (mut changes, mut states) = (Digests::new(), Digests::new());
     for (line, fact) in history.replicas() {
@@ -17,7 +17,7 @@ pub(super) fn replicas_agree(history: &History) -> Result<(), Violation> {
             ReplicaDeed::Installed { index, state } => (*index, None, Some(*state)),
             ReplicaDeed::Began | ReplicaDeed::TookCharge { .. } | ReplicaDeed::TenureEnded { .. } => continue,
         };
-        agree(&mut changes, index, digest, fact.replica, line, "the change by")?;
+        agree(&mut changes, index, digest, fact.replica, line, "the changes made at")?;
         agree(&mut states, index, state, fact.replica, line, "the state after")?;
     }
     Ok(())
@@ -50,19 +50,19 @@ mod tests {
     }
 
     #[test]
-    fn replicas_that_agree_are_fine() {
+    fn equal_digests_are_allowed() {
         let facts = [(1, 7, Some(3)), (2, 7, Some(3)), (3, 7, None)].map(|(n, d, s)| replica(n, n, applied(9, d, s)));
         assert_eq!(replicas_agree(&history(facts)), Ok(()));
     }
 
     #[test]
-    fn a_replica_that_changed_something_else_is_found() {
+    fn different_digests_for_same_entry_are_violation() {
         let facts = [replica(1, 1, applied(9, 7, None)), replica(2, 2, applied(9, 8, None))];
         assert_eq!(replicas_agree(&history(facts)).unwrap_err().lines, vec![1, 2]);
     }
 
     #[test]
-    fn a_snapshot_that_is_not_the_state_at_its_index_is_found() {
+    fn snapshot_with_wrong_state_is_violation() {
         let facts =
             [replica(1, 1, applied(9, 7, Some(3))), replica(2, 2, ReplicaDeed::Installed { index: 9, state: 4 })];
         assert!(replicas_agree(&history(facts)).is_err());

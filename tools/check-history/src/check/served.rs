@@ -6,7 +6,7 @@ use super::Violation;
 use super::ends::{Order, orders};
 use crate::{DeviceFact, History};
 
-/// The first record of each unfit pizza.
+/// Returns each unfit pizza, with the first fact that recorded the problem and its line number.
 pub(super) fn unfit(history: &History) -> BTreeMap<&str, (usize, &DeviceFact)> {
     let mut unfit = BTreeMap::new();
     for (line, fact) in history.devices().filter(|(_, fact)| fact.is_unfit()) {
@@ -19,7 +19,7 @@ pub(super) fn unfit(history: &History) -> BTreeMap<&str, (usize, &DeviceFact)> {
 /// Finds a READY order with an item for which only unfit pizzas were packed.
 pub(super) fn nothing_unfit_is_served(history: &History) -> Result<(), Violation> {
     let unfit = unfit(history);
-    // `ends_once` reports orders that end twice.
+    // `orders_end_once` reports orders that end twice.
     let orders = orders(history).unwrap_or_default();
     let ready: BTreeMap<u64, (&String, usize)> =
         orders.iter().filter_map(|(id, order)| Some((order.number, (id, ready_at(order)?)))).collect();
@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn a_burnt_pizza_that_is_handed_out_is_found() {
+    fn burnt_pizza_in_ready_order_is_violation() {
         let served = story(&[("oven1", "burnt", "5.0.0"), ("robot3", "packed", "5.0.0")], "READY");
         let found = nothing_unfit_is_served(&served).unwrap_err();
         assert_eq!(found.why, "order a is READY with pizza 5.0.0, which oven1 recorded as burnt");
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_thrown_away_or_made_again_is_fine() {
+    fn unfit_pizza_is_allowed_if_order_fails_or_pizza_is_remade() {
         let thrown = story(&[("oven1", "burnt", "5.0.0"), ("robot3", "packed", "5.0.0")], "FAILED");
         assert_eq!(nothing_unfit_is_served(&thrown), Ok(()));
         let again = [("robot3", "packed", "5.0.0"), ("camera3", "rejected", "5.0.0"), ("robot3", "packed", "5.0.1")];

@@ -1,9 +1,9 @@
-//! What one order may do, as a small sequential machine. The kitchen moves an order forward between calls, unseen: a state here stands
-//! for itself and everything that the kitchen can make of it.
+//! The allowed behaviour of an order, as a small sequential state machine. Between calls, the kitchen can advance an order without the
+//! client noticing. So each state also represents all states that the kitchen can reach from it without a call.
 
 use crate::{Answer, Ask};
 
-/// Where an order is at least.
+/// Known status of an order. The kitchen may have advanced the order since then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Status {
     Accepted,
@@ -29,7 +29,8 @@ impl Status {
         })
     }
 
-    /// True if the kitchen can make `to` of this by itself: forward only, and never out of an end.
+    /// Returns true if the kitchen can move an order from this status to `to` on its own. It only moves orders forward, and never out of a
+    /// final status.
     fn may_become(self, to: Self) -> bool {
         let by_itself = match self {
             Self::Accepted => [Self::InProgress, Self::Ready, Self::Failed, Self::Returned].as_slice(),
@@ -44,12 +45,12 @@ impl Status {
     }
 }
 
-/// An order: not placed yet, or its content and status.
+/// An order: None before it is placed, then its items and status.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Order(pub Option<(Vec<String>, Status)>);
 
 impl Order {
-    /// The order after this call took effect, or None when it could not have been answered so.
+    /// Returns the order after this call, or None if the call can't get this response in the current state.
     pub(super) fn after(&self, ask: &Ask, answer: Option<&Answer>) -> Option<Self> {
         match answer {
             None | Some(Answer::Unknown { .. }) => Some(self.changed_by(ask)),
@@ -65,7 +66,7 @@ impl Order {
         Self(self.0.as_ref().map(|(items, _)| (items.clone(), status)))
     }
 
-    /// What the call does if it takes effect.
+    /// Returns the order as it is after the call has taken effect.
     fn changed_by(&self, ask: &Ask) -> Self {
         match (ask, &self.0) {
             (Ask::Place { items, .. }, None) => Self(Some((items.clone(), Status::Accepted))),
@@ -119,7 +120,7 @@ impl Order {
                 (!matches!(is, Status::Ready | Status::Collected)).then(|| self.seen_as(is)).flatten()
             }
             ("idempotency-key-reused" | "point-of-no-return" | "not-ready", _, _) => None,
-            // Draining, full, an unknown recipe: a "no" that says nothing about the order.
+            // The kitchen is draining or full, or a recipe is unknown. Such a refusal reveals nothing about the order.
             _ => Some(self.clone()),
         }
     }

@@ -1,69 +1,72 @@
-//! Invariant 5: no device starts anything under a lower epoch than one that it has seen, or without a valid start lease that names it.
+//! Invariant 5: a device starts a task only if a valid start lease lists it. The epoch of the lease must not be lower than the highest
+//! epoch that the device has seen.
 
 use std::collections::BTreeMap;
 
 use super::Violation;
 use crate::{DeviceFact, History};
 
-/// What a device was told in this life.
+/// Messages that a device has received since its last boot.
 #[derive(Default)]
-struct Life {
-    /// The highest epoch that it has seen.
+struct DeviceState {
+    /// Highest epoch that the device has seen.
     fence: u64,
-    /// The instructions for each attempt.
-    asked: BTreeMap<(String, u32), Vec<String>>,
-    /// What the latest lease names: epoch, end, line. What it leaves out may not start any more, whatever an earlier one said.
-    named: BTreeMap<String, (u64, u64, usize)>,
-    /// Where each instruction was named first.
-    once: BTreeMap<String, usize>,
+    /// IDs of the instructions for each attempt.
+    instructions: BTreeMap<(String, u32), Vec<String>>,
+    /// Instructions listed in the latest lease, with the lease's epoch, end and line number. A task may no longer start if the latest
+    /// lease omits its instruction, even if an earlier lease listed it.
+    listed: BTreeMap<String, (u64, u64, usize)>,
+    /// Line number of the first lease that listed each instruction.
+    first_listed: BTreeMap<String, usize>,
 }
 
 /// Compares each start with the leases before it.
 pub(super) fn leased_starts(history: &History) -> Result<(), Violation> {
-    let mut lives: BTreeMap<&str, Life> = BTreeMap::new();
+    let mut devices: BTreeMap<&str, DeviceState> = BTreeMap::new();
     for (line, fact) in history.devices() {
-        let life = lives.entry(&fact.device).or_default();
+        let device = devices.entry(&fact.device).or_default();
         match fact.event.as_str() {
-            "booted" => *life = Life::default(),
-            "instructed" | "fenced" => life.hear(fact),
+            "booted" => *device = DeviceState::default(),
+            "instructed" | "fenced" => device.record_fact(fact),
             "leased" => {
                 let lease = (fact.epoch.unwrap_or(0), fact.until_ms.unwrap_or(0), line);
-                life.named = fact.open.iter().map(|id| (id.clone(), lease)).collect();
+                device.listed = fact.open.iter().map(|id| (id.clone(), lease)).collect();
                 for id in &fact.open {
-                    life.once.entry(id.clone()).or_insert(line);
+                    device.first_listed.entry(id.clone()).or_insert(line);
                 }
             }
-            "started" => life.start(line, fact)?,
+            "started" => device.start(line, fact)?,
             _ => {}
         }
     }
     Ok(())
 }
 
-impl Life {
-    fn hear(&mut self, fact: &DeviceFact) {
+impl DeviceState {
+    fn record_fact(&mut self, fact: &DeviceFact) {
         self.fence = self.fence.max(fact.epoch.unwrap_or(0));
         if let (Some((task, att)), Some(id), Some("task.start")) = (fact.attempt(), &fact.id, fact.op.as_deref()) {
-            self.asked.entry((task.to_owned(), att)).or_default().push(id.clone());
+            self.instructions.entry((task.to_owned(), att)).or_default().push(id.clone());
         }
     }
 
     fn start(&self, line: usize, fact: &DeviceFact) -> Result<(), Violation> {
-        // A robot of another make writes no clock of its own: what it heard is not in the record.
+        // Third-party robots don't record when they decided to start, or which leases they received.
         let (Some(at_ms), Some((task, att))) = (fact.at_ms, fact.attempt()) else { return Ok(()) };
-        let what = format!("{} started attempt {att} at {task}", fact.device);
-        let ids = self.asked.get(&(task.to_owned(), att)).map_or(&[][..], Vec::as_slice);
-        let Some((epoch, until_ms, lease)) = ids.iter().filter_map(|id| self.named.get(id)).max() else {
-            let once = ids.iter().find_map(|id| self.once.get(id));
-            let why = if once.is_some() { "its last lease left it out" } else { "no lease named it" };
-            return Err(Violation::new(format!("{what}, and {why}"), once.copied().into_iter().chain([line])));
+        let what = format!("{} started attempt {att} of {task}", fact.device);
+        let ids = self.instructions.get(&(task.to_owned(), att)).map_or(&[][..], Vec::as_slice);
+        let Some((epoch, until_ms, lease)) = ids.iter().filter_map(|id| self.listed.get(id)).max() else {
+            let first_listed = ids.iter().find_map(|id| self.first_listed.get(id));
+            let why =
+                if first_listed.is_some() { "the latest lease no longer listed it" } else { "no lease listed it" };
+            return Err(Violation::new(format!("{what}, but {why}"), first_listed.copied().into_iter().chain([line])));
         };
         if *epoch < self.fence {
-            let why = format!("{what} by a lease of epoch {epoch} and had seen {}", self.fence);
+            let why = format!("{what} with a lease from epoch {epoch}, but had seen epoch {}", self.fence);
             return Err(Violation::new(why, [*lease, line]));
         }
         if at_ms >= until_ms + fact.grace_ms.unwrap_or(0) {
-            let why = format!("{what} {} ms after its lease", at_ms - until_ms);
+            let why = format!("{what} {} ms after its lease ended", at_ms - until_ms);
             return Err(Violation::new(why, [*lease, line]));
         }
         Ok(())
@@ -92,36 +95,37 @@ mod tests {
     }
 
     #[test]
-    fn a_start_within_its_lease_is_fine() {
+    fn start_within_lease_is_allowed() {
         assert_eq!(leased_starts(&story((4, 100), 4, start_at(99, 0))), Ok(()));
         assert_eq!(leased_starts(&story((4, 100), 4, start_at(150, 60))), Ok(()), "accepted with `after`");
     }
 
     #[test]
-    fn a_start_after_its_lease_is_found() {
+    fn start_after_lease_is_violation() {
         assert_eq!(leased_starts(&story((4, 100), 4, start_at(100, 0))).unwrap_err().lines, vec![2, 4]);
     }
 
     #[test]
-    fn a_start_by_the_word_of_a_former_tenure_is_found() {
-        assert!(leased_starts(&story((4, 100), 7, start_at(50, 0))).unwrap_err().why.contains("had seen 7"));
+    fn start_with_lease_from_earlier_epoch_is_violation() {
+        assert!(leased_starts(&story((4, 100), 7, start_at(50, 0))).unwrap_err().why.contains("had seen epoch 7"));
     }
 
     #[test]
-    fn a_start_that_the_last_lease_left_out_is_found() {
+    fn start_of_task_omitted_by_latest_lease_is_violation() {
         let Fact::Device(first) = story((4, 100), 4, start_at(50, 0)).all().nth(1).unwrap().fact.clone() else {
             panic!("the lease is the second line")
         };
-        let facts: Vec<Fact> = story((4, 100), 4, start_at(50, 0)).all().map(|told| told.fact.clone()).collect();
+        let facts: Vec<Fact> =
+            story((4, 100), 4, start_at(50, 0)).all().map(|numbered| numbered.fact.clone()).collect();
         let later = Fact::Device(DeviceFact { t_ms: 3, until_ms: Some(200), open: Vec::new(), ..first });
         let with_later = [&facts[..3], &[later], &facts[3..]].concat();
         let found = leased_starts(&history(with_later)).unwrap_err();
-        assert!(found.why.contains("left it out"), "{found:?}");
+        assert!(found.why.contains("no longer listed it"), "{found:?}");
         assert_eq!(found.lines, vec![2, 5]);
     }
 
     #[test]
-    fn a_start_that_no_lease_named_is_found() {
+    fn start_without_lease_is_violation() {
         let start = DeviceFact { att: Some(2), ..start_at(50, 0) };
         assert!(leased_starts(&story((4, 100), 4, start)).unwrap_err().why.contains("no lease"));
     }

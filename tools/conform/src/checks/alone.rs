@@ -1,4 +1,4 @@
-//! What a device does when nobody speaks to it (rule 8).
+//! Checks how a device behaves while no controller answers its heartbeats (rule 8).
 
 use super::super::bench::Bench;
 use super::super::work::LONG_MS;
@@ -7,67 +7,68 @@ use super::accept::LATER_MS;
 use brigade_net::clock;
 use brigade_protocol::{ConnState, Lease, Millis, Op, TaskStart, TaskState};
 
-/// The least interval of heartbeats for the checks whose steps lie half an interval apart: a busy machine may be late.
+/// Minimum heartbeat interval for checks whose steps are half an interval apart. It allows for delays on a busy machine.
 const STEP_MS: Millis = 600;
 
 impl Bench {
-    /// Heartbeats, and the time that an orphan has, of one length that leaves room between the steps.
-    async fn with_steps(&mut self) -> Result<Millis, Stop> {
+    /// Sets the heartbeat interval and `orphan_ms` to the same value, which is long enough to distinguish the steps.
+    async fn set_step_length(&mut self) -> Result<Millis, Stop> {
         let step_ms = self.hb_ms().clamp(STEP_MS, 5_000);
         self.set(step_ms, step_ms).await?;
         Ok(step_ms)
     }
 
-    /// A task that falls due so long after now, and that one lease names: it begins now, and no heartbeat is answered after it.
-    async fn named_once(&mut self, delay_ms: Millis, l_ms: Millis) -> Result<TaskStart, Stop> {
+    /// Sends a task that becomes due after `delay_ms`, and lists it in a single lease. Later heartbeats are not answered.
+    async fn send_task_with_one_lease(&mut self, delay_ms: Millis, l_ms: Millis) -> Result<TaskStart, Stop> {
         self.next_beat().await?;
         self.answers.is_on = false;
         let seq = self.seen.seq();
-        let (task, id) = self.due_later(delay_ms).await?;
+        let (task, id) = self.create_delayed_task(delay_ms).await?;
         let lease = Lease { seq, l_ms, ..self.lease_of_latest(&[id]) };
         self.lease(lease);
         Ok(task)
     }
 }
 
-pub(super) async fn what_runs_is_finished(bench: &mut Bench) -> Result<(), Stop> {
-    let (task, _) = bench.running(LONG_MS).await?;
+pub(super) async fn running_task_finishes_without_controller(bench: &mut Bench) -> Result<(), Stop> {
+    let (task, _) = bench.start_task(LONG_MS).await?;
     bench.cut(Vec::new()).await?;
-    let st = bench.over(&task.attempt).await?;
+    let st = bench.wait_for_end(&task.attempt).await?;
     let has_ended = matches!(st, TaskState::Finished | TaskState::Failed);
-    expect(has_ended, || ("it to run to its end though the connection was lost".to_owned(), format!("{st:?}")))
+    expect(has_ended, || ("the task to run to its end although the connection was lost".to_owned(), format!("{st:?}")))
 }
 
-pub(super) async fn orphans_start_in_their_time(bench: &mut Bench) -> Result<(), Stop> {
-    bench.needs_quick_hand()?;
-    let step_ms = bench.with_steps().await?;
-    // Named for half a step, due after one, an orphan until one and a half.
-    let task = bench.named_once(step_ms, step_ms / 2).await?;
+pub(super) async fn delayed_task_starts_within_orphan_ms(bench: &mut Bench) -> Result<(), Stop> {
+    bench.require_quick_loading()?;
+    let step_ms = bench.set_step_length().await?;
+    // The lease lasts 0.5 steps. The task is due after 1 step, and may start until 1.5 steps have passed.
+    let task = bench.send_task_with_one_lease(step_ms, step_ms / 2).await?;
     if bench.is_oven() {
-        bench.pass(step_ms).await?;
+        bench.run_for(step_ms).await?;
         bench.make_due().await?;
     }
-    let expected = format!("{} to start though its last lease has ended: orphan_ms has not", task.attempt.id);
+    let expected =
+        format!("{} to start after the end of its last lease, because orphan_ms has not passed yet", task.attempt.id);
     let has_begun = |seen: &super::super::seen::Seen| seen.task(&task.attempt).filter(|st| *st != TaskState::Waiting);
-    bench.until(&expected, step_ms * 2, has_begun).await.map(drop)
+    bench.wait_for(&expected, step_ms * 2, has_begun).await.map(drop)
 }
 
-pub(super) async fn nothing_else_starts(bench: &mut Bench) -> Result<(), Stop> {
-    bench.needs_quick_hand()?;
-    let step_ms = bench.with_steps().await?;
-    // Named for half a step, an orphan until one and a half, due after two.
-    let task = bench.named_once(step_ms * 2, step_ms / 2).await?;
-    bench.pass(step_ms * 2).await?;
+pub(super) async fn task_does_not_start_without_controller_after_orphan_ms(bench: &mut Bench) -> Result<(), Stop> {
+    bench.require_quick_loading()?;
+    let step_ms = bench.set_step_length().await?;
+    // The lease lasts 0.5 steps. The task may start until 1.5 steps have passed, but is due after 2 steps.
+    let task = bench.send_task_with_one_lease(step_ms * 2, step_ms / 2).await?;
+    bench.run_for(step_ms * 2).await?;
     if bench.is_oven() {
         bench.make_due().await?;
     }
-    bench.pass(step_ms / 4).await?;
-    bench.stays_now(&task.attempt, "orphan_ms had passed when it fell due").await?;
+    bench.run_for(step_ms / 4).await?;
+    bench.expect_waiting_now(&task.attempt, "orphan_ms had passed when it was due").await?;
     if bench.is_oven() {
         return Ok(());
     }
-    bench.tidy().await?;
-    let step_ms = bench.with_steps().await?;
+    bench.reset_device().await?;
+    let step_ms = bench.set_step_length().await?;
     let task = bench.task(LONG_MS);
     let id = bench.accept(&task).await?;
     bench.hold().await?;
@@ -75,28 +76,33 @@ pub(super) async fn nothing_else_starts(bench: &mut Bench) -> Result<(), Stop> {
     bench.answers.is_on = false;
     let lease = Lease { l_ms: step_ms / 2, ..bench.lease_of_latest(&[id]) };
     bench.lease(lease);
-    bench.pass(step_ms * 3 / 4).await?;
+    bench.run_for(step_ms * 3 / 4).await?;
     bench.instruct(Op::Resume);
-    bench.pass(step_ms / 2).await?;
-    bench.stays_now(&task.attempt, "it has no `after`, and its lease had ended when the hold did").await
+    bench.run_for(step_ms / 2).await?;
+    bench.expect_waiting_now(&task.attempt, "it has no `after`, and its lease ended during the hold").await
 }
 
-pub(super) async fn silence_sends_it_to_the_next_broker(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn device_switches_broker_after_three_unanswered_heartbeats(bench: &mut Bench) -> Result<(), Stop> {
     let (hb_ms, n) = (bench.hb_ms(), bench.seen.conn.as_ref().map_or(0, |conn| conn.n));
     bench.next_beat().await?;
-    bench.pass(hb_ms / 4).await?;
+    bench.run_for(hb_ms / 4).await?;
     bench.answers.is_on = false;
     let (silent_at, from, boot) = (clock::boottime_ms(), bench.seen.conns.len(), bench.seen.boot());
     let limit_ms = 8 * hb_ms + 10_000;
     let is_born = move |conn: &&brigade_protocol::Conn| conn.st == ConnState::Online && conn.boot == boot && conn.n > n;
-    let expected = format!("conn ONLINE with n above {n}, as three heartbeats were not answered");
+    let expected = format!("conn ONLINE with n above {n}, after three unanswered heartbeats");
     let born = |seen: &super::super::seen::Seen| seen.conns[from..].iter().find(is_born).map(drop);
-    bench.until(&expected, limit_ms, born).await?;
+    bench.wait_for(&expected, limit_ms, born).await?;
     let after_ms = clock::boottime_ms() - silent_at;
-    expect(after_ms >= 2 * hb_ms, || ("no sooner than that".to_owned(), format!("{after_ms} ms after the last answer")))
+    expect(after_ms >= 2 * hb_ms, || {
+        (
+            "a new connection only after three unanswered heartbeats".to_owned(),
+            format!("{after_ms} ms after the last answer"),
+        )
+    })
 }
 
-pub(super) async fn heartbeats_at_once_are_no_silence(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn additional_heartbeats_do_not_count_as_unanswered(bench: &mut Bench) -> Result<(), Stop> {
     let from = bench.seen.conns.len();
     bench.next_beat().await?;
     bench.answers.is_on = false;
@@ -104,10 +110,13 @@ pub(super) async fn heartbeats_at_once_are_no_silence(bench: &mut Bench) -> Resu
         let task = bench.task_after(LATER_MS, LONG_MS);
         bench.instruct(Op::TaskStart(task));
     }
-    bench.pass(bench.hb_ms() * 3 / 2).await?;
+    bench.run_for(bench.hb_ms() * 3 / 2).await?;
     bench.answers.is_on = true;
     let moved = bench.seen.conns.len() - from;
     expect(moved == 0, || {
-        ("it to stay, as three heartbeats one interval apart were not sent yet".to_owned(), "it left".to_owned())
+        (
+            "no new connection until three heartbeats, one interval apart, have remained unanswered".to_owned(),
+            "a new connection".to_owned(),
+        )
     })
 }

@@ -1,4 +1,4 @@
-//! What is looked at in passing, heartbeats, and what instructions leave out.
+//! Checks the rules for all messages and for heartbeats, and the default values in instructions.
 
 use std::time::Duration;
 
@@ -8,48 +8,48 @@ use super::super::{Stop, expect};
 use brigade_mqtt::{Event, Qos};
 use brigade_protocol::{Leaf, Millis, Op, TaskStart, TaskState, Topic};
 
-/// How many instructions are shown at least, of "about 32".
+/// Minimum number of results that `state` must contain. The document says "about 32".
 const RESULTS: usize = 16;
-/// How many intervals are measured.
+/// Number of heartbeat intervals to measure.
 const INTERVALS: usize = 4;
 
 impl Bench {
-    /// A task goes all its way, with a pause, so that there is something to look at.
-    async fn live(&mut self) -> Result<(), Stop> {
-        if std::mem::replace(&mut self.has_lived, true) {
+    /// Runs one task through all its states, including a pause, so that there are messages to check.
+    async fn run_through_all_states(&mut self) -> Result<(), Stop> {
+        if std::mem::replace(&mut self.has_run_through_all_states, true) {
             return Ok(());
         }
         let task = self.task(LONG_MS);
-        if self.needs_hand().is_ok() {
-            self.run_it(&task).await?;
+        if self.require_loading().is_ok() {
+            self.run_task(&task).await?;
             self.hold().await?;
             self.instruct(Op::Resume);
         } else {
             self.accept(&task).await?;
             self.instruct(Op::TaskCancel(task.attempt.clone()));
         }
-        self.over(&task.attempt).await?;
-        self.pass(self.quiet_ms()).await?;
+        self.wait_for_end(&task.attempt).await?;
+        self.run_for(self.quiet_ms()).await?;
         self.acknowledge(&task.attempt).await
     }
 
-    /// What was seen against this rule in passing.
-    async fn in_passing(&mut self, rule: &str) -> Result<(), Stop> {
-        let lived = self.live().await;
+    /// Fails if any message so far has violated the given rule.
+    async fn check_all_messages(&mut self, rule: &str) -> Result<(), Stop> {
+        let ran = self.run_through_all_states().await;
         if let Some((expected, came)) = self.watch.violation(rule).cloned() {
             return Err(Stop::Failed { expected, came });
         }
-        lived
+        ran
     }
 
-    /// Most intervals between heartbeats are about so long.
-    pub(super) async fn heart_beats_every(&mut self, hb_ms: Millis) -> Result<(), Stop> {
+    /// Checks that at least half of the heartbeat intervals are close to `hb_ms`.
+    pub(super) async fn expect_heartbeat_interval(&mut self, hb_ms: Millis) -> Result<(), Stop> {
         self.next_beat().await?;
         let mut gaps = Vec::new();
         for _ in 0..INTERVALS {
-            let before = self.seen.beats.last().map_or(0, |beat| beat.at);
+            let before = self.seen.heartbeats.last().map_or(0, |beat| beat.at);
             self.next_beat().await?;
-            gaps.push(self.seen.beats.last().map_or(0, |beat| beat.at) - before);
+            gaps.push(self.seen.heartbeats.last().map_or(0, |beat| beat.at) - before);
         }
         let is_fine = |gap: &&Millis| **gap * 10 >= hb_ms * 7 && **gap * 10 <= hb_ms * 13 + 500;
         let fine = gaps.iter().filter(is_fine).count();
@@ -57,33 +57,35 @@ impl Bench {
     }
 }
 
-pub(super) async fn results_are_shown(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn recent_results_are_reported(bench: &mut Bench) -> Result<(), Stop> {
     let mut ids = Vec::new();
     for _ in 0..RESULTS {
         let unknown = bench.task(LONG_MS).attempt;
         ids.push(bench.instruct(Op::Ack(unknown)));
     }
     let expected = format!("the results of the last {RESULTS} instructions in cmds");
-    bench.until(&expected, bench.limit_ms(), |seen| ids.iter().all(|id| seen.result(*id).is_some()).then_some(())).await
+    bench
+        .wait_for(&expected, bench.limit_ms(), |seen| ids.iter().all(|id| seen.result(*id).is_some()).then_some(()))
+        .await
 }
 
-pub(super) async fn heartbeats_carry_the_rev(bench: &mut Bench) -> Result<(), Stop> {
-    bench.fresh().await?;
+pub(super) async fn heartbeats_contain_current_rev(bench: &mut Bench) -> Result<(), Stop> {
+    bench.fresh_state().await?;
     bench.next_beat().await?;
     bench.next_beat().await?;
-    let (rev, r) = (bench.state().rev, bench.seen.beats.last().map_or(0, |beat| beat.heartbeat.rev));
+    let (rev, r) = (bench.state().rev, bench.seen.heartbeats.last().map_or(0, |beat| beat.heartbeat.rev));
     expect(r == rev, || (format!("r {rev}, as in state"), r.to_string()))
 }
 
-pub(super) async fn up_is_the_time_since_power_up(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn up_counts_time_since_power_up(bench: &mut Bench) -> Result<(), Stop> {
     bench.next_beat().await?;
-    let at = |bench: &Bench| bench.seen.beats.last().map_or((0, 0), |beat| (beat.at, beat.heartbeat.up_ms));
+    let at = |bench: &Bench| bench.seen.heartbeats.last().map_or((0, 0), |beat| (beat.at, beat.heartbeat.up_ms));
     let (from, up_from) = at(bench);
-    bench.pass(bench.hb_ms().max(300) * 2).await?;
+    bench.run_for(bench.hb_ms().max(300) * 2).await?;
     let (to, up_to) = at(bench);
     let (passed, up) = (to - from, up_to.saturating_sub(up_from));
     expect(up.abs_diff(passed) <= 200 + passed / 5, || {
-        (format!("up to grow by about {passed} ms"), format!("{up} ms"))
+        (format!("`up` to increase by about {passed} ms"), format!("{up} ms"))
     })?;
     match bench.watch.violation("M13").cloned() {
         Some((expected, came)) => Err(Stop::Failed { expected, came }),
@@ -91,11 +93,11 @@ pub(super) async fn up_is_the_time_since_power_up(bench: &mut Bench) -> Result<(
     }
 }
 
-pub(super) async fn heartbeats_keep_their_interval(bench: &mut Bench) -> Result<(), Stop> {
-    bench.heart_beats_every(bench.hb_ms()).await
+pub(super) async fn heartbeat_interval_matches_facts(bench: &mut Bench) -> Result<(), Stop> {
+    bench.expect_heartbeat_interval(bench.hb_ms()).await
 }
 
-pub(super) async fn what_is_left_out_has_its_default(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn missing_fields_have_default_values(bench: &mut Bench) -> Result<(), Stop> {
     let task = TaskStart { start_within_ms: None, ..bench.task(LONG_MS) };
     let mut cmd = bench.cmd(Op::TaskStart(task.clone()));
     cmd.ttl_ms = 300;
@@ -104,28 +106,30 @@ pub(super) async fn what_is_left_out_has_its_default(bench: &mut Bench) -> Resul
     if let Some(task) = value["task"].as_object_mut().filter(|_| task.lane == 0) {
         task.remove("lane");
     }
-    bench.say_json(Leaf::Cmd, &value.to_string());
+    bench.send_json(Leaf::Cmd, &value.to_string());
     bench.expect_result(cmd.id, brigade_protocol::CommandResult::Done).await?;
     let lane = bench.line(&task.attempt).and_then(|line| line.lane);
     expect(lane.is_none_or(|lane| lane == task.lane), || (format!("lane {}", task.lane), format!("{lane:?}")))?;
-    let expected = "EXPIRED after ttl_ms, as start_within_ms is not said";
-    bench.until(expected, 300 + bench.limit_ms(), |seen| seen.task_is(&task.attempt, TaskState::Expired)).await
+    let expected = "EXPIRED after ttl_ms, because start_within_ms is missing";
+    bench.wait_for(expected, 300 + bench.limit_ms(), |seen| seen.task_is(&task.attempt, TaskState::Expired)).await
 }
 
-pub(super) async fn questions_have_no_result(bench: &mut Bench) -> Result<(), Stop> {
-    bench.fresh().await?;
+pub(super) async fn state_and_facts_requests_have_no_result(bench: &mut Bench) -> Result<(), Stop> {
+    bench.fresh_state().await?;
     let (facts, states) = (bench.seen.facts_live, bench.seen.states_live);
     let ids = [bench.instruct(Op::StateGet), bench.instruct(Op::FactsGet)];
     let answered = |seen: &super::super::seen::Seen| seen.facts_live > facts && seen.states_live > states;
     let limit_ms = bench.limit_ms();
-    bench.until("facts and state, as they were asked for", limit_ms, |seen| answered(seen).then_some(())).await?;
-    bench.fresh().await?;
+    bench
+        .wait_for("facts and state after facts.get and state.get", limit_ms, |seen| answered(seen).then_some(()))
+        .await?;
+    bench.fresh_state().await?;
     let came = ids.map(|id| bench.seen.result(id));
-    expect(came == [None, None], || ("no result of state.get and facts.get".to_owned(), format!("{came:?}")))
+    expect(came == [None, None], || ("no result for state.get and facts.get".to_owned(), format!("{came:?}")))
 }
 
-pub(super) async fn quality_and_retention(bench: &mut Bench) -> Result<(), Stop> {
-    bench.in_passing("T2").await?;
+pub(super) async fn qos_and_retention_are_correct(bench: &mut Bench) -> Result<(), Stop> {
+    bench.check_all_messages("T2").await?;
     let own = |leaf: Leaf| Topic::Device(bench.options.device.clone(), leaf).name(&bench.options.kitchen);
     let mut missing = vec![Leaf::Conn, Leaf::Facts, Leaf::State];
     let filters: Vec<_> = missing.iter().map(|leaf| (own(*leaf), Qos::AtLeastOnce)).collect();
@@ -142,41 +146,41 @@ pub(super) async fn quality_and_retention(bench: &mut Bench) -> Result<(), Stop>
         if missing.is_empty() {
             break;
         }
-        bench.pass(20).await?;
+        bench.run_for(20).await?;
     }
     newcomer.close(Duration::from_millis(200)).await;
     expect(missing.is_empty(), || {
-        ("conn, facts and state for whoever comes later".to_owned(), format!("not retained: {missing:?}"))
+        ("conn, facts and state to be retained".to_owned(), format!("not retained: {missing:?}"))
     })
 }
 
-pub(super) async fn boot(bench: &mut Bench) -> Result<(), Stop> {
-    bench.in_passing("M1").await?;
+pub(super) async fn boot_id_is_the_same_in_all_messages(bench: &mut Bench) -> Result<(), Stop> {
+    bench.check_all_messages("M1").await?;
     let (beat, state) = (bench.seen.boot(), bench.state().boot);
     let conn = bench.seen.conn.as_ref().map_or(0, |conn| conn.boot);
     expect(beat == state && beat == conn, || {
-        ("one boot in conn, state and hb".to_owned(), format!("{conn:016x}, {state:016x}, {beat:016x}"))
+        ("the same boot in conn, state and hb".to_owned(), format!("{conn:016x}, {state:016x}, {beat:016x}"))
     })
 }
 
-macro_rules! in_passing {
+macro_rules! check_all_messages {
     ($($name:ident $rule:literal;)*) => {
         $(pub(super) async fn $name(bench: &mut Bench) -> Result<(), Stop> {
-            bench.in_passing($rule).await
+            bench.check_all_messages($rule).await
         })*
     };
 }
 
-in_passing! {
-    sizes "C6";
-    versions "C8";
-    n "M2";
-    facts "M5";
-    fields_of_state "M6";
-    rev "M7";
-    condition_and_holds "M8";
-    progress "M10";
-    numbers_of_heartbeats "M11";
-    tasks_go_forward "R6.1";
-    tasks_stay_until_they_are_acknowledged "R7.1";
+check_all_messages! {
+    payload_sizes_are_within_limits "C6";
+    messages_contain_protocol_version "C8";
+    connection_number_increases "M2";
+    facts_are_complete_and_within_bounds "M5";
+    state_contains_required_fields "M6";
+    rev_increases_with_each_change "M7";
+    condition_matches_tasks_and_lanes_are_unique "M8";
+    progress_changes_in_steps_of_ten "M10";
+    heartbeat_numbers_increase "M11";
+    task_states_move_forward "R6.1";
+    tasks_are_reported_until_acknowledged "R7.1";
 }

@@ -1,54 +1,54 @@
-//! What may start, and when (rule 4).
+//! Checks when a lease allows a task to start (rule 4).
 
 use super::super::bench::Bench;
 use super::super::work::LONG_MS;
 use super::super::{Stop, expect};
 use brigade_protocol::{Cmd, Epoch, InstructionId, LeaderState, Lease, Millis, Op, TaskStart, TaskState};
 
-/// How often a device is asked whether it sends a heartbeat at once: a busy machine may be late.
+/// Number of attempts to observe an immediate heartbeat. On a busy machine, it may be late.
 const TRIES: u32 = 3;
-/// A lease that surely lasts.
+/// Duration of a lease that lasts longer than any check.
 const EVER_MS: Millis = 60_000;
 
 impl Bench {
-    /// A task that only a lease keeps from its start.
-    async fn due(&mut self) -> Result<(TaskStart, InstructionId), Stop> {
-        self.needs_hand()?;
+    /// Creates a task that is due and needs only a lease to start.
+    async fn create_due_task(&mut self) -> Result<(TaskStart, InstructionId), Stop> {
+        self.require_loading()?;
         let task = self.task(LONG_MS);
         let id = self.accept(&task).await?;
         self.make_due().await?;
         Ok((task, id))
     }
 
-    /// A task that falls due later: after this time, or when the oven is loaded.
-    pub(super) async fn due_later(&mut self, delay_ms: Millis) -> Result<(TaskStart, InstructionId), Stop> {
-        self.needs_hand()?;
+    /// Creates a task that becomes due later: after `delay_ms`, or when the oven is loaded.
+    pub(super) async fn create_delayed_task(&mut self, delay_ms: Millis) -> Result<(TaskStart, InstructionId), Stop> {
+        self.require_loading()?;
         let task = if self.is_oven() { self.task(LONG_MS) } else { self.task_after(delay_ms, LONG_MS) };
         let id = self.accept(&task).await?;
         Ok((task, id))
     }
 
-    /// That comes to pass.
-    async fn fall_due(&mut self, delay_ms: Millis) -> Result<(), Stop> {
-        if self.is_oven() { self.make_due().await } else { self.pass(delay_ms).await }
+    /// Makes a task from `create_delayed_task` due: loads the oven, or waits until the delay has passed.
+    async fn make_due_after(&mut self, delay_ms: Millis) -> Result<(), Stop> {
+        if self.is_oven() { self.make_due().await } else { self.run_for(delay_ms).await }
     }
 
-    /// Waits for the next heartbeat: its number.
+    /// Waits for the next heartbeat, and returns its sequence number.
     pub(super) async fn next_beat(&mut self) -> Result<u64, Stop> {
         let before = self.seen.seq();
         let limit_ms = self.limit_ms();
-        self.until("the next heartbeat", limit_ms, |seen| (seen.seq() != before).then(|| seen.seq())).await
+        self.wait_for("the next heartbeat", limit_ms, |seen| (seen.seq() != before).then(|| seen.seq())).await
     }
 
-    /// Says something right after a heartbeat; the next one must come long before it would by itself.
-    async fn asks_at_once(&mut self, why: &str, mut say: impl FnMut(&mut Self)) -> Result<(), Stop> {
+    /// Calls `say` right after a heartbeat, and checks that the next heartbeat follows long before the regular interval ends.
+    async fn expect_immediate_heartbeat(&mut self, why: &str, mut say: impl FnMut(&mut Self)) -> Result<(), Stop> {
         let within_ms = self.hb_ms() * 6 / 10;
         let mut asked = Ok(());
         for _ in 0..TRIES {
             let before = self.next_beat().await?;
             say(self);
-            let expected = format!("a heartbeat at once, as {why}");
-            asked = self.until(&expected, within_ms, |seen| (seen.seq() != before).then_some(())).await;
+            let expected = format!("an immediate heartbeat after {why}");
+            asked = self.wait_for(&expected, within_ms, |seen| (seen.seq() != before).then_some(())).await;
             if asked.is_ok() {
                 return Ok(());
             }
@@ -57,52 +57,54 @@ impl Bench {
     }
 }
 
-pub(super) async fn a_task_starts_when_it_is_named(bench: &mut Bench) -> Result<(), Stop> {
-    let (task, id) = bench.due().await?;
-    bench.stays(&task.attempt, "leases name nothing").await?;
+pub(super) async fn task_starts_only_if_lease_lists_it(bench: &mut Bench) -> Result<(), Stop> {
+    let (task, id) = bench.create_due_task().await?;
+    bench.expect_waiting(&task.attempt, "the leases list no instructions").await?;
     let another = InstructionId { index: id.index, n: id.n + 1 };
-    bench.open(another);
-    bench.stays(&task.attempt, "leases name another instruction").await?;
+    bench.allow_start(another);
+    bench.expect_waiting(&task.attempt, "the leases list a different instruction").await?;
     bench.answers.open.clear();
-    bench.open(id);
-    bench.begun(&task.attempt).await
+    bench.allow_start(id);
+    bench.wait_for_start(&task.attempt).await
 }
 
-pub(super) async fn a_lease_counts_from_its_heartbeat(bench: &mut Bench) -> Result<(), Stop> {
-    let (task, id) = bench.due().await?;
+pub(super) async fn lease_duration_starts_at_heartbeat(bench: &mut Bench) -> Result<(), Stop> {
+    let (task, id) = bench.create_due_task().await?;
     bench.answers.is_on = false;
     let seq = bench.next_beat().await?;
     let l_ms = (bench.hb_ms() / 2).max(40);
-    bench.pass(l_ms + 30).await?;
+    bench.run_for(l_ms + 30).await?;
     let lease = Lease { seq, l_ms, ..bench.lease_of_latest(&[id]) };
     bench.lease(lease);
-    bench.stays(&task.attempt, &format!("a lease of {l_ms} ms came more than {l_ms} ms after its heartbeat")).await?;
+    bench
+        .expect_waiting(&task.attempt, &format!("a lease of {l_ms} ms came more than {l_ms} ms after its heartbeat"))
+        .await?;
     bench.answers.is_on = true;
-    bench.open(id);
-    bench.begun(&task.attempt).await
+    bench.allow_start(id);
+    bench.wait_for_start(&task.attempt).await
 }
 
-pub(super) async fn a_lease_of_another_boot_is_nothing(bench: &mut Bench) -> Result<(), Stop> {
-    let (task, id) = bench.due().await?;
+pub(super) async fn lease_for_another_boot_is_ignored(bench: &mut Bench) -> Result<(), Stop> {
+    let (task, id) = bench.create_due_task().await?;
     let mut lease = bench.lease_of_latest(&[id]);
     lease.boot ^= 1;
     bench.lease(lease);
-    bench.stays(&task.attempt, "that lease was for another boot").await?;
-    bench.open(id);
-    bench.begun(&task.attempt).await
+    bench.expect_waiting(&task.attempt, "the lease was for another boot").await?;
+    bench.allow_start(id);
+    bench.wait_for_start(&task.attempt).await
 }
 
-pub(super) async fn a_lease_of_a_lower_epoch_is_nothing(bench: &mut Bench) -> Result<(), Stop> {
-    let (task, id) = bench.due().await?;
+pub(super) async fn lease_with_lower_epoch_is_ignored(bench: &mut Bench) -> Result<(), Stop> {
+    let (task, id) = bench.create_due_task().await?;
     let lease = Lease { epoch: Epoch(bench.epoch.0 - 1), ..bench.lease_of_latest(&[id]) };
     bench.lease(lease);
-    bench.stays(&task.attempt, "that lease was from a former controller").await?;
-    bench.open(id);
-    bench.begun(&task.attempt).await
+    bench.expect_waiting(&task.attempt, "the lease had a lower epoch").await?;
+    bench.allow_start(id);
+    bench.wait_for_start(&task.attempt).await
 }
 
-pub(super) async fn an_earlier_answer_is_ignored(bench: &mut Bench) -> Result<(), Stop> {
-    let (task, id) = bench.due().await?;
+pub(super) async fn lease_for_earlier_heartbeat_is_ignored(bench: &mut Bench) -> Result<(), Stop> {
+    let (task, id) = bench.create_due_task().await?;
     bench.answers.is_on = false;
     let earlier = bench.next_beat().await?;
     let later = bench.next_beat().await?;
@@ -112,86 +114,94 @@ pub(super) async fn an_earlier_answer_is_ignored(bench: &mut Bench) -> Result<()
     let names = lease(bench, earlier, &[id]);
     bench.lease(none);
     bench.lease(names);
-    bench.pass(bench.quiet_ms() / 2).await?;
+    bench.run_for(bench.quiet_ms() / 2).await?;
     bench.answers.is_on = true;
-    bench.stays(&task.attempt, "the lease that named it answered an earlier heartbeat than the last answered one").await
+    bench
+        .expect_waiting(&task.attempt, "it is listed only in an outdated lease, which answers an earlier heartbeat")
+        .await
 }
 
-pub(super) async fn a_later_lease_takes_the_word_back(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn task_omitted_by_later_lease_does_not_start(bench: &mut Bench) -> Result<(), Stop> {
     let delay_ms = bench.hb_ms().max(400);
-    let (task, id) = bench.due_later(delay_ms).await?;
-    bench.open(id);
-    bench.fresh().await?;
+    let (task, id) = bench.create_delayed_task(delay_ms).await?;
+    bench.allow_start(id);
+    bench.fresh_state().await?;
     bench.answers.open.clear();
     bench.lease_now(&[]);
     bench.next_beat().await?;
-    bench.fall_due(delay_ms).await?;
-    bench.stays(&task.attempt, "the latest lease does not name it any more").await
+    bench.make_due_after(delay_ms).await?;
+    bench.expect_waiting(&task.attempt, "the latest lease no longer lists it").await
 }
 
-pub(super) async fn a_task_asks_at_once(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn accepted_task_triggers_heartbeat(bench: &mut Bench) -> Result<(), Stop> {
     let ask = |bench: &mut Bench| {
         let task = bench.task_after(EVER_MS, LONG_MS);
         bench.instruct(Op::TaskStart(task));
     };
-    bench.asks_at_once("it accepted a task.start", ask).await
+    bench.expect_immediate_heartbeat("accepting a task.start", ask).await
 }
 
-pub(super) async fn a_higher_epoch_asks_at_once(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn higher_epoch_triggers_heartbeat(bench: &mut Bench) -> Result<(), Stop> {
     let ask = |bench: &mut Bench| {
         let epoch = bench.next_epoch();
-        bench.say_leader(LeaderState::Up, epoch);
+        bench.send_leader(LeaderState::Up, epoch);
     };
-    bench.asks_at_once("it saw a higher epoch", ask).await
+    bench.expect_immediate_heartbeat("seeing a higher epoch", ask).await
 }
 
-pub(super) async fn a_higher_epoch_voids_leases(bench: &mut Bench) -> Result<(), Stop> {
-    bench.needs_quick_hand()?;
+pub(super) async fn higher_epoch_invalidates_leases(bench: &mut Bench) -> Result<(), Stop> {
+    bench.require_quick_loading()?;
     let delay_ms = bench.hb_ms() / 2 + 200;
-    let (task, id) = bench.due_later(delay_ms).await?;
+    let (task, id) = bench.create_delayed_task(delay_ms).await?;
     let lease = Lease { l_ms: EVER_MS, ..bench.lease_of_latest(&[id]) };
     bench.answers.is_on = false;
     bench.lease(lease);
-    // Leases are QoS 0, and brokers may let others pass them: it must be heard before the higher epoch is.
-    bench.fresh().await?;
-    bench.pass(50).await?;
+    // Leases use QoS 0, and brokers may deliver other messages before them. Make sure that the lease arrives before the higher epoch.
+    bench.fresh_state().await?;
+    bench.run_for(50).await?;
     let epoch = bench.next_epoch();
-    bench.say_leader(LeaderState::Up, epoch);
-    bench.until("our epoch in its fence", bench.limit_ms(), |seen| seen.has_fence(epoch)).await?;
-    bench.fall_due(delay_ms).await?;
-    bench.pass(100).await?;
-    bench.stays_now(&task.attempt, "a former controller's lease named it, and no other since").await?;
+    bench.send_leader(LeaderState::Up, epoch);
+    bench.wait_for("the epoch of this test in fence.epoch", bench.limit_ms(), |seen| seen.has_fence(epoch)).await?;
+    bench.make_due_after(delay_ms).await?;
+    bench.run_for(100).await?;
+    bench.expect_waiting_now(&task.attempt, "only a lease with a lower epoch listed it").await?;
     bench.answers.is_on = true;
-    bench.open(id);
-    bench.begun(&task.attempt).await
+    bench.allow_start(id);
+    bench.wait_for_start(&task.attempt).await
 }
 
 impl Bench {
-    /// The same as `stays`, where no more time may pass.
-    pub(super) async fn stays_now(&mut self, attempt: &brigade_protocol::Attempt, why: &str) -> Result<(), Stop> {
-        self.fresh().await?;
+    /// Like `expect_waiting`, but checks immediately.
+    pub(super) async fn expect_waiting_now(
+        &mut self,
+        attempt: &brigade_protocol::Attempt,
+        why: &str,
+    ) -> Result<(), Stop> {
+        self.fresh_state().await?;
         let st = self.seen.task(attempt);
-        expect(st == Some(TaskState::Waiting), || (format!("{} to wait: {why}", attempt.id), format!("{st:?}")))
+        expect(st == Some(TaskState::Waiting), || {
+            (format!("{} to stay WAITING, because {why}", attempt.id), format!("{st:?}"))
+        })
     }
 }
 
-pub(super) async fn what_is_not_named_expires(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn task_without_lease_expires(bench: &mut Bench) -> Result<(), Stop> {
     let within_ms = 400;
     let task = TaskStart { start_within_ms: Some(within_ms), ..bench.task(LONG_MS) };
     let cmd: Cmd = bench.cmd(Op::TaskStart(task.clone()));
-    let said_at = brigade_net::clock::boottime_ms();
-    bench.say_cmd(&cmd);
+    let sent_at = brigade_net::clock::boottime_ms();
+    bench.send_cmd(&cmd);
     bench.expect_result(cmd.id, brigade_protocol::CommandResult::Done).await?;
     let expected = format!("EXPIRED {within_ms} ms after it was accepted");
     let limit_ms = within_ms + bench.limit_ms();
-    bench.until(&expected, limit_ms, |seen| seen.task_is(&task.attempt, TaskState::Expired)).await?;
-    let after_ms = brigade_net::clock::boottime_ms() - said_at;
+    bench.wait_for(&expected, limit_ms, |seen| seen.task_is(&task.attempt, TaskState::Expired)).await?;
+    let after_ms = brigade_net::clock::boottime_ms() - sent_at;
     expect(after_ms + 20 >= within_ms, || (expected, format!("{after_ms} ms after it was sent")))?;
-    bench.open(cmd.id);
-    bench.pass(bench.quiet_ms()).await?;
-    bench.fresh().await?;
+    bench.allow_start(cmd.id);
+    bench.run_for(bench.quiet_ms()).await?;
+    bench.fresh_state().await?;
     let st = bench.seen.task(&task.attempt);
     expect(st == Some(TaskState::Expired), || {
-        ("it to stay EXPIRED though a lease names it".to_owned(), format!("{st:?}"))
+        ("the task to stay EXPIRED although a lease lists it".to_owned(), format!("{st:?}"))
     })
 }

@@ -1,4 +1,4 @@
-//! What lies where: slots, grippers, and what is known of them after a reboot.
+//! Checks what a device reports about its slots and grippers, and what it remembers after a reboot.
 
 use super::super::bench::Bench;
 use super::super::seen::Seen;
@@ -7,7 +7,7 @@ use super::super::{Stop, expect, skip};
 use brigade_protocol::{Action, Hold, Id, Op};
 
 impl Bench {
-    /// Its first lane must hold just this pizza.
+    /// Checks that the first lane holds the given pizza.
     fn expect_pizza(&self, pizza: &Id) -> Result<(), Stop> {
         let (lane, holds) = (self.lane(), &self.state().holds);
         let is_so = holds.iter().any(|hold| *hold == Hold { lane, pizza: Some(pizza.clone()) });
@@ -15,77 +15,75 @@ impl Bench {
     }
 }
 
-pub(super) async fn an_oven_names_what_it_bakes(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn oven_reports_pizza_being_baked(bench: &mut Bench) -> Result<(), Stop> {
     if !bench.is_oven() {
-        return skip("it is no oven");
+        return skip("this device is not an oven");
     }
-    let (task, _) = bench.running(LONG_MS).await?;
+    let (task, _) = bench.start_task(LONG_MS).await?;
     bench.expect_pizza(&task.pizza)
 }
 
-pub(super) async fn loaded_is_a_change(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn occupied_slot_does_not_count_as_loaded(bench: &mut Bench) -> Result<(), Stop> {
     if !bench.is_oven() {
-        return skip("it is no oven");
+        return skip("this device is not an oven");
     }
-    bench.needs_hand()?;
+    bench.require_loading()?;
     bench.make_due().await?;
     let task = bench.task(LONG_MS);
     let id = bench.instruct(Op::TaskStart(task.clone()));
     bench.result(id).await?;
-    bench.open(id);
-    bench.never_runs(&task.attempt, "its slot was full before it came: nothing was LOADED since").await
+    bench.allow_start(id);
+    bench.expect_not_run(&task.attempt, "its slot was already occupied, so LOADED can't follow the instruction").await
 }
 
-pub(super) async fn a_gripper_knows_its_pizza(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn gripper_reports_its_pizza(bench: &mut Bench) -> Result<(), Stop> {
     if bench.action() != Action::Prep {
-        return skip("nothing that can be tried here puts a pizza into its gripper");
+        return skip("no action that can be tested on this device puts a pizza into its gripper");
     }
-    let (task, _) = bench.running(LONG_MS).await?;
-    bench.fresh().await?;
+    let (task, _) = bench.start_task(LONG_MS).await?;
+    bench.fresh_state().await?;
     bench.expect_pizza(&task.pizza)?;
-    bench.over(&task.attempt).await?;
+    bench.wait_for_end(&task.attempt).await?;
     bench.expect_pizza(&task.pizza)?;
     let discard = bench.task_of(Action::Discard, SHORT_MS);
-    bench.run_it(&discard).await?;
+    bench.run_task(&discard).await?;
     let is_empty = |seen: &Seen| seen.state.as_ref()?.holds.is_empty().then_some(());
-    bench.until("an empty gripper after discard", bench.limit_ms() + LONG_MS, is_empty).await
+    bench.wait_for("an empty gripper after discard", bench.limit_ms() + LONG_MS, is_empty).await
 }
 
-pub(super) async fn a_reboot_is_another_boot(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn reboot_changes_boot_id(bench: &mut Bench) -> Result<(), Stop> {
     let reboot = bench.reboot().await?;
     let (before, after) = (reboot.boot_before, reboot.birth.boot);
-    expect(after != before, || (format!("another boot than {before:016x}"), format!("{after:016x}")))
+    expect(after != before, || (format!("a boot other than {before:016x}"), format!("{after:016x}")))
 }
 
-pub(super) async fn nothing_moves_after_a_reboot(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn machine_stands_still_after_reboot(bench: &mut Bench) -> Result<(), Stop> {
     match bench.reboot().await?.is_still {
-        None => skip(
-            "only a look at the machine tells: give --still COMMAND, which exits with 0 while the machine stands still",
-        ),
+        None => skip("no message reports it: pass --still COMMAND, which exits with 0 if the machine stands still"),
         Some(still) => expect(still.is_ok(), || {
             let why = still.clone().err().unwrap_or_default();
-            ("a machine that stands still when the device first speaks, or mode STARTUP".to_owned(), why)
+            ("mode STARTUP until the machine is standing still".to_owned(), why)
         }),
     }
 }
 
-pub(super) async fn an_oven_knows_no_pizza_after_a_reboot(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn rebooted_oven_reports_unknown_pizza(bench: &mut Bench) -> Result<(), Stop> {
     if !bench.is_oven() {
-        return skip("it is no oven");
+        return skip("this device is not an oven");
     }
-    knows_none(bench).await
+    expect_unknown_pizza(bench).await
 }
 
-pub(super) async fn a_gripper_knows_no_pizza_after_a_reboot(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn rebooted_gripper_reports_unknown_pizza(bench: &mut Bench) -> Result<(), Stop> {
     if bench.action() != Action::Prep {
-        return skip("nothing that can be tried here puts a pizza into its gripper");
+        return skip("no action that can be tested on this device puts a pizza into its gripper");
     }
-    knows_none(bench).await
+    expect_unknown_pizza(bench).await
 }
 
-async fn knows_none(bench: &mut Bench) -> Result<(), Stop> {
+async fn expect_unknown_pizza(bench: &mut Bench) -> Result<(), Stop> {
     let holds = bench.reboot().await?.state.holds;
     expect(holds.iter().all(|hold| hold.pizza.is_none()), || {
-        ("null, as it can't know".to_owned(), format!("{holds:?}"))
+        ("pizza null after a reboot".to_owned(), format!("{holds:?}"))
     })
 }

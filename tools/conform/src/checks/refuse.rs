@@ -1,4 +1,4 @@
-//! What is refused, ignored and remembered (rule 2).
+//! Checks which messages the device refuses, ignores or remembers (rule 2).
 
 use super::super::bench::Bench;
 use super::super::work::{LONG_MS, SHORT_MS};
@@ -10,11 +10,12 @@ use brigade_protocol::{
     Topic, ZoneOp,
 };
 
-/// How often the broker may be unlucky: what it should keep came while the device was there still.
+/// Maximum number of attempts. An attempt fails if the device is still connected when the messages are published, because it then receives
+/// them as new messages, not as retained ones.
 const TRIES: u32 = 3;
 
 impl Bench {
-    /// An attempt that the device has never heard of.
+    /// Returns an attempt that the device does not know.
     fn unknown_attempt(&mut self) -> Attempt {
         self.task(SHORT_MS).attempt
     }
@@ -22,50 +23,50 @@ impl Bench {
     fn expect_held(&self, is_held: bool, why: &str) -> Result<(), Stop> {
         let cond = self.state().cond;
         expect((cond == Condition::Held) == is_held, || {
-            (format!("{}: {why}", if is_held { "HELD" } else { "not HELD" }), format!("{cond:?}"))
+            (format!("{}, because {why}", if is_held { "HELD" } else { "not HELD" }), format!("{cond:?}"))
         })
     }
 }
 
-pub(super) async fn the_highest_epoch_is_remembered(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn highest_epoch_is_remembered(bench: &mut Bench) -> Result<(), Stop> {
     for way in ["ctl/leader UP", "ctl/leader DOWN", "cmd", "all/cmd", "lease"] {
-        let (former, epoch) = (bench.epoch, Epoch(bench.epoch.0 + 1));
-        // Only this one message is said under it: heartbeats are answered under the former one meanwhile.
+        let (previous, epoch) = (bench.epoch, Epoch(bench.epoch.0 + 1));
+        // Only this message uses the new epoch. Heartbeats are still answered with the previous one.
         bench.epoch = epoch;
         match way {
-            "ctl/leader UP" => bench.say_leader(LeaderState::Up, epoch),
-            "ctl/leader DOWN" => bench.say_leader(LeaderState::Down, epoch),
+            "ctl/leader UP" => bench.send_leader(LeaderState::Up, epoch),
+            "ctl/leader DOWN" => bench.send_leader(LeaderState::Down, epoch),
             "cmd" => {
                 bench.instruct(Op::StateGet);
             }
             "all/cmd" => {
                 let idx = bench.next_idx();
-                bench.say_all(ZoneOp::Resume, idx, None);
+                bench.send_all_cmd(ZoneOp::Resume, idx, None);
             }
             _ => bench.lease_now(&[]),
         }
-        bench.epoch = former;
-        let expected = format!("fence.epoch {epoch}, as a {way} said");
-        let fenced = bench.until(&expected, bench.limit_ms(), |seen| seen.has_fence(epoch)).await;
+        bench.epoch = previous;
+        let expected = format!("fence.epoch {epoch} after a message with this epoch ({way})");
+        let fenced = bench.wait_for(&expected, bench.limit_ms(), |seen| seen.has_fence(epoch)).await;
         bench.epoch = epoch;
         fenced?;
     }
     Ok(())
 }
 
-pub(super) async fn what_was_retained_is_ignored(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn retained_instructions_are_ignored(bench: &mut Bench) -> Result<(), Stop> {
     let mut found = Ok(());
     for _ in 0..TRIES {
         found = ignores_retained(bench).await;
         if !matches!(found, Err(Stop::Failed { .. })) {
             return found;
         }
-        bench.tidy().await?;
+        bench.reset_device().await?;
     }
     found
 }
 
-/// A cancellation, a lease and a hold that the broker keeps while the device is away.
+/// Checks that the device ignores a cancellation, a lease and a hold that were published as retained messages while it was disconnected.
 async fn ignores_retained(bench: &mut Bench) -> Result<(), Stop> {
     let task = bench.task(LONG_MS);
     let id = bench.accept(&task).await?;
@@ -79,10 +80,10 @@ async fn ignores_retained(bench: &mut Bench) -> Result<(), Stop> {
     let payloads = [encoded(cancel), encoded(lease), encoded(hold)];
     let keep = |(topic, payload): (&String, Vec<u8>)| Publication::new(topic, payload, Qos::AtLeastOnce).retained(true);
     let kept = topics.iter().zip(payloads).map(keep).collect();
-    // Heartbeats are answered only after a look: an answer would take back what the kept lease said.
+    // Don't answer heartbeats until the state has been checked, because a new lease would override the retained one.
     bench.answers.is_on = false;
     let cut = bench.cut(kept).await;
-    let looked = if cut.is_ok() { bench.fresh().await } else { Ok(bench.state().clone()) };
+    let looked = if cut.is_ok() { bench.fresh_state().await } else { Ok(bench.state().clone()) };
     bench.answers.is_on = true;
     for topic in topics {
         bench.publish_as(Publication::new(topic, Vec::new(), Qos::AtLeastOnce).retained(true));
@@ -98,36 +99,38 @@ async fn ignores_retained(bench: &mut Bench) -> Result<(), Stop> {
     expect(st == Some(TaskState::Waiting), || ("a retained lease to be ignored".to_owned(), format!("{st:?}")))
 }
 
-pub(super) async fn another_boot_is_refused(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn instruction_for_another_boot_is_refused(bench: &mut Bench) -> Result<(), Stop> {
     let mut cmd = bench.cmd(Op::Hold);
     cmd.boot ^= 1;
-    bench.say_cmd(&cmd);
+    bench.send_cmd(&cmd);
     bench.expect_result(cmd.id, CommandResult::StaleBoot).await?;
-    bench.fresh().await?;
+    bench.fresh_state().await?;
     bench.expect_held(false, "the hold was meant for another boot")
 }
 
-pub(super) async fn a_lower_epoch_is_refused(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn instruction_with_lower_epoch_is_refused(bench: &mut Bench) -> Result<(), Stop> {
     let mut cmd = bench.cmd(Op::Hold);
     cmd.epoch = Epoch(bench.epoch.0 - 1);
-    bench.say_cmd(&cmd);
+    bench.send_cmd(&cmd);
     bench.expect_result(cmd.id, CommandResult::StaleEpoch).await?;
-    bench.fresh().await?;
-    bench.expect_held(false, "the hold was that of a former controller")
+    bench.fresh_state().await?;
+    bench.expect_held(false, "the hold had a lower epoch")
 }
 
-pub(super) async fn a_stale_id_may_come_again_rightly(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn stale_instruction_is_accepted_if_repeated_with_correct_epoch(
+    bench: &mut Bench,
+) -> Result<(), Stop> {
     let task = bench.task(LONG_MS);
     let right = bench.cmd(Op::TaskStart(task));
     let stale = Cmd { epoch: Epoch(bench.epoch.0 - 1), ..right.clone() };
-    bench.say_cmd(&stale);
+    bench.send_cmd(&stale);
     if !is_stale(bench.result(stale.id).await?) {
-        return skip("a former controller's instruction was not refused: see R2.4");
+        return skip("an instruction with a lower epoch was not refused: see R2.4");
     }
-    bench.say_cmd(&right);
-    let expected = "DONE for the same id with the right epoch";
+    bench.send_cmd(&right);
+    let expected = "DONE for the same instruction ID with the correct epoch";
     bench
-        .until(expected, bench.limit_ms(), |seen| (seen.result(right.id) == Some(CommandResult::Done)).then_some(()))
+        .wait_for(expected, bench.limit_ms(), |seen| (seen.result(right.id) == Some(CommandResult::Done)).then_some(()))
         .await
 }
 
@@ -135,17 +138,17 @@ fn is_stale(res: CommandResult) -> bool {
     matches!(res, CommandResult::StaleEpoch | CommandResult::StaleBoot)
 }
 
-pub(super) async fn a_known_id_shows_the_state_again(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn unchanged_state_is_republished_after_repeated_instruction(bench: &mut Bench) -> Result<(), Stop> {
     let task = bench.task(LONG_MS);
     let cmd = bench.cmd(Op::TaskStart(task.clone()));
-    bench.say_cmd(&cmd);
+    bench.send_cmd(&cmd);
     bench.expect_result(cmd.id, CommandResult::Done).await?;
-    for moment in ["while it waits", "after its end"] {
-        let before = bench.fresh().await?;
+    for moment in ["while its task is waiting", "after the end of its task"] {
+        let before = bench.fresh_state().await?;
         let states = bench.seen.states_live;
-        bench.say_cmd(&cmd);
-        let expected = format!("state again for the known id {} {moment}", cmd.id);
-        bench.until(&expected, bench.limit_ms(), |seen| (seen.states_live > states).then_some(())).await?;
+        bench.send_cmd(&cmd);
+        let expected = format!("another state message after instruction {} is repeated {moment}", cmd.id);
+        bench.wait_for(&expected, bench.limit_ms(), |seen| (seen.states_live > states).then_some(())).await?;
         let after = bench.state().clone();
         expect(after == before, || {
             (
@@ -154,53 +157,53 @@ pub(super) async fn a_known_id_shows_the_state_again(bench: &mut Bench) -> Resul
             )
         })?;
         bench.instruct(Op::TaskCancel(task.attempt.clone()));
-        bench.over(&task.attempt).await?;
+        bench.wait_for_end(&task.attempt).await?;
     }
     Ok(())
 }
 
-pub(super) async fn the_order_of_ids_means_nothing(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn instructions_are_accepted_in_any_id_order(bench: &mut Bench) -> Result<(), Stop> {
     let (one, two) = (bench.unknown_attempt(), bench.unknown_attempt());
     let (earlier, later) = (bench.cmd(Op::TaskCancel(one)), bench.cmd(Op::TaskCancel(two)));
     for cmd in [later, earlier] {
-        bench.say_cmd(&cmd);
+        bench.send_cmd(&cmd);
         bench.expect_result(cmd.id, CommandResult::Done).await?;
     }
     Ok(())
 }
 
-pub(super) async fn holds_obey_later_decisions_only(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn outdated_hold_and_resume_are_ignored(bench: &mut Bench) -> Result<(), Stop> {
     let (late, hold) = (bench.cmd(Op::Resume), bench.cmd(Op::Hold));
-    bench.say_cmd(&hold);
+    bench.send_cmd(&hold);
     bench.expect_result(hold.id, CommandResult::Done).await?;
-    bench.say_cmd(&late);
+    bench.send_cmd(&late);
     bench.expect_result(late.id, CommandResult::Duplicate).await?;
-    bench.expect_held(true, "the resume was decided before the hold")?;
+    bench.expect_held(true, "the resume has a lower idx than the hold")?;
     let first = bench.next_idx();
     let (second, third) = (bench.next_idx(), bench.next_idx());
     let resume = bench.instruct(Op::Resume);
     bench.expect_result(resume, CommandResult::Done).await?;
-    // A lease would end a hold of the zone, too.
+    // Send no leases, because a lease would also end a hold by `all/cmd`.
     bench.answers.is_on = false;
-    bench.say_all(ZoneOp::Hold, second, None);
-    bench.fresh().await?;
-    bench.expect_held(true, "all/cmd is counted apart from cmd")?;
-    bench.say_all(ZoneOp::Resume, first, None);
-    bench.fresh().await?;
-    bench.expect_held(true, "that resume by all/cmd was decided before the hold")?;
-    bench.say_all(ZoneOp::Resume, third, None);
-    bench.fresh().await?;
-    bench.expect_held(false, "that resume by all/cmd was decided after the hold")
+    bench.send_all_cmd(ZoneOp::Hold, second, None);
+    bench.fresh_state().await?;
+    bench.expect_held(true, "holds by cmd and all/cmd are independent")?;
+    bench.send_all_cmd(ZoneOp::Resume, first, None);
+    bench.fresh_state().await?;
+    bench.expect_held(true, "the resume by all/cmd has a lower idx than the hold")?;
+    bench.send_all_cmd(ZoneOp::Resume, third, None);
+    bench.fresh_state().await?;
+    bench.expect_held(false, "the resume by all/cmd has a higher idx than the hold")
 }
 
-pub(super) async fn a_cancel_may_come_before_its_task(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn task_cancelled_before_arrival_never_starts(bench: &mut Bench) -> Result<(), Stop> {
     let task = bench.task(LONG_MS);
     let cancel = bench.instruct(Op::TaskCancel(task.attempt.clone()));
     bench.expect_result(cancel, CommandResult::Done).await?;
-    let expected = "the unknown attempt in tasks, CANCELLED";
-    bench.until(expected, bench.limit_ms(), |seen| seen.task_is(&task.attempt, TaskState::Cancelled)).await?;
+    let expected = "the unknown attempt in tasks as CANCELLED";
+    bench.wait_for(expected, bench.limit_ms(), |seen| seen.task_is(&task.attempt, TaskState::Cancelled)).await?;
     let late = bench.instruct(Op::TaskStart(task.clone()));
     bench.expect_result(late, CommandResult::Duplicate).await?;
-    bench.open(late);
-    bench.never_runs(&task.attempt, "its cancellation came first").await
+    bench.allow_start(late);
+    bench.expect_not_run(&task.attempt, "it was cancelled before").await
 }

@@ -1,4 +1,4 @@
-//! What is kept in mind, and how much of it (rule 7).
+//! Checks how many tasks and IDs a device remembers, and for how long (rule 7).
 
 use super::super::bench::Bench;
 use super::super::work::LONG_MS;
@@ -6,34 +6,34 @@ use super::super::{Stop, expect};
 use super::accept::LATER_MS;
 use brigade_protocol::{Cmd, CommandResult, Millis, Op, TaskState};
 
-/// How long ids are tried after the acknowledgement: a little less than they must be kept.
+/// Time between the acknowledgement of a task and the next use of its ID. It is slightly less than the required 10 s.
 const KEPT_MS: Millis = 9_500;
-/// So many tasks of one kind in a lane are enough.
-const ENOUGH: usize = 8;
+/// Maximum number of active tasks in a lane, and of unacknowledged tasks.
+const TASKS_MAX: usize = 8;
 
-pub(super) async fn ids_are_kept_for_ten_seconds(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn ids_are_remembered_for_ten_seconds(bench: &mut Bench) -> Result<(), Stop> {
     let task = bench.task(LONG_MS);
     let id = bench.accept(&task).await?;
     bench.instruct(Op::TaskCancel(task.attempt.clone()));
-    bench.over(&task.attempt).await?;
+    bench.wait_for_end(&task.attempt).await?;
     bench.acknowledge(&task.attempt).await?;
-    bench.pass(KEPT_MS).await?;
+    bench.run_for(KEPT_MS).await?;
     let cmd = Cmd { id, ..bench.cmd(Op::TaskStart(task.clone())) };
-    bench.say_cmd(&cmd);
-    bench.fresh().await?;
+    bench.send_cmd(&cmd);
+    bench.fresh_state().await?;
     let st = bench.seen.task(&task.attempt);
-    expect(st.is_none(), || (format!("nothing for the known id {id}"), format!("{st:?}")))?;
+    expect(st.is_none(), || (format!("no new task for the known instruction ID {id}"), format!("{st:?}")))?;
     let again = bench.instruct(Op::TaskStart(task));
     bench.expect_result(again, CommandResult::Duplicate).await
 }
 
-pub(super) async fn eight_unacknowledged_tasks_are_enough(bench: &mut Bench) -> Result<(), Stop> {
+pub(super) async fn ninth_unacknowledged_task_is_rejected(bench: &mut Bench) -> Result<(), Stop> {
     let mut attempts = Vec::new();
-    for _ in 0..ENOUGH {
+    for _ in 0..TASKS_MAX {
         let task = bench.task(LONG_MS);
         bench.accept(&task).await?;
         bench.instruct(Op::TaskCancel(task.attempt.clone()));
-        bench.until("CANCELLED", bench.limit_ms(), |seen| seen.task_is(&task.attempt, TaskState::Cancelled)).await?;
+        bench.wait_for("CANCELLED", bench.limit_ms(), |seen| seen.task_is(&task.attempt, TaskState::Cancelled)).await?;
         attempts.push(task.attempt);
     }
     let ninth = bench.task(LONG_MS);
@@ -44,8 +44,8 @@ pub(super) async fn eight_unacknowledged_tasks_are_enough(bench: &mut Bench) -> 
     bench.accept(&tenth).await.map(drop)
 }
 
-pub(super) async fn eight_active_tasks_are_enough(bench: &mut Bench) -> Result<(), Stop> {
-    for _ in 0..ENOUGH {
+pub(super) async fn ninth_active_task_is_rejected(bench: &mut Bench) -> Result<(), Stop> {
+    for _ in 0..TASKS_MAX {
         let task = bench.task_after(LATER_MS, LONG_MS);
         bench.accept(&task).await?;
     }

@@ -1,24 +1,24 @@
-//! A device that breaks one rule: the real session and a simulated machine, with one flaw between them and the wire.
+//! A device that breaks one rule. It uses the real session and a simulated machine. The flaw changes the messages between the session and
+//! the broker.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use brigade_device::{Device, Output, Session};
-use brigade_device_sim::sim::{Knobs, Machine, MachineOptions, World, facts_of};
+use brigade_device_sim::sim::{FaultHandle, Machine, MachineOptions, World, facts_of};
 use brigade_mqtt::{self as mqtt, Client, Event, Publication};
 use brigade_net::clock;
 use brigade_protocol::*;
 
 use crate::flaws::Flaw;
 
-/// Its name.
 pub const DEVICE: &str = "broken1";
-/// Interval of its heartbeats.
+/// Heartbeat interval.
 pub const HB_MS: Millis = 400;
 
 /// A device with a flaw.
-pub struct Broken {
+pub struct FlawedDevice {
     pub flaw: Flaw,
     pub kitchen: Id,
     broker: String,
@@ -26,7 +26,7 @@ pub struct Broken {
     retry_at: Millis,
     pub session: Session,
     machine: Machine,
-    /// Attempts that were asked for, refused, cancelled before they came, or acknowledged; by what happened last.
+    /// Latest event of each attempt: requested, cancelled while waiting, cancelled before it arrived, or acknowledged.
     pub fates: BTreeMap<Attempt, &'static str>,
     pub acknowledged_at: BTreeMap<Attempt, Millis>,
     pub over_since: BTreeMap<Attempt, Millis>,
@@ -39,29 +39,29 @@ pub struct Broken {
     pub connections: u64,
     pub connected_at: Millis,
     pub orphan_ms: Millis,
-    pub told_over: BTreeMap<Attempt, u64>,
+    pub ended_at_rev: BTreeMap<Attempt, u64>,
     pub highest: InstructionId,
-    pub questions: Vec<InstructionId>,
+    pub state_requests: Vec<InstructionId>,
     pub zone_holds: bool,
     pub lease_holds: bool,
-    pub shams_hold: bool,
+    pub pretends_to_be_held: bool,
     pub beat_at: Millis,
     pub booted_full: bool,
-    /// Which pizza it takes for what lies in its slot.
-    pub takes_for: Option<Id>,
+    /// Pizza that the device assumes to be in its slot.
+    pub assumed_pizza: Option<Id>,
     pub max_ms: BTreeMap<Attempt, Millis>,
     pub running_since: BTreeMap<Attempt, Millis>,
     pub now: Millis,
 }
 
-impl Broken {
-    /// Power-up, in a world that outlives it.
+impl FlawedDevice {
+    /// Powers up the device. Its pizzas are part of `world`, which survives a power cut.
     pub fn new(flaw: Flaw, kind: DeviceKind, kitchen: &str, broker: &str, world: Arc<World>) -> Self {
         let mut facts = facts_of(kind, vec![0], 5_000, HB_MS);
         flaw.change_facts(&mut facts);
         let booted_full = !world.occupied(&DEVICE.parse().unwrap()).is_empty();
-        let boot = if flaw == Flaw::SameBoot { 7 } else { rand::random() };
-        let (id, knobs) = (DEVICE.parse().unwrap(), Knobs::default());
+        let boot = if flaw == Flaw::ReusesBootId { 7 } else { rand::random() };
+        let (id, knobs) = (DEVICE.parse().unwrap(), FaultHandle::default());
         let mut machine = Machine::new(MachineOptions { id, facts, boot, knobs, seed: 1 }, world);
         let now = clock::boottime_ms();
         let mut session = Session::new(now, boot, machine.facts(), machine.status(now));
@@ -86,22 +86,22 @@ impl Broken {
             connections: 0,
             connected_at: now,
             orphan_ms: ORPHAN_MS,
-            told_over: BTreeMap::new(),
+            ended_at_rev: BTreeMap::new(),
             highest: InstructionId { index: 0, n: 0 },
-            questions: Vec::new(),
+            state_requests: Vec::new(),
             zone_holds: false,
             lease_holds: false,
-            shams_hold: false,
+            pretends_to_be_held: false,
             beat_at: 0,
             booted_full,
-            takes_for: None,
+            assumed_pizza: None,
             max_ms: BTreeMap::new(),
             running_since: BTreeMap::new(),
             now,
         }
     }
 
-    /// Runs until it is dropped: a power cut.
+    /// Runs until the future is dropped, which acts like a power cut.
     pub async fn run(mut self) {
         loop {
             self.now = clock::boottime_ms();
@@ -115,7 +115,7 @@ impl Broken {
             };
             self.now = clock::boottime_ms();
             match event {
-                Some(Some(event)) => self.take(event),
+                Some(Some(event)) => self.handle_event(event),
                 Some(None) => self.leave(),
                 None => {}
             }
@@ -129,7 +129,7 @@ impl Broken {
         }
         self.connections += 1;
         let will = self.session.next_will();
-        let id = if self.flaw == Flaw::OtherClientId { "x".to_owned() } else { format!("{}.{DEVICE}", self.kitchen) };
+        let id = if self.flaw == Flaw::WrongClientId { "x".to_owned() } else { format!("{}.{DEVICE}", self.kitchen) };
         let mut options = mqtt::Options::new(self.broker.clone(), id);
         options.will = self.flaw.change_will(will).map(|will| self.publication(&will.into()));
         let filters = device_filters(&self.kitchen, &DEVICE.parse().unwrap());
@@ -137,7 +137,7 @@ impl Broken {
         self.client = Some(Client::connect(options).unwrap());
     }
 
-    fn take(&mut self, event: Event) {
+    fn handle_event(&mut self, event: Event) {
         match event {
             Event::Connected { .. } => {}
             Event::Subscribed => {
@@ -147,7 +147,7 @@ impl Broken {
             }
             Event::Message(message) => {
                 let Ok((_, topic)) = Topic::parse(message.topic()) else { return };
-                self.hear(topic.leaf(), message.is_retained(), message.payload());
+                self.handle_message(topic.leaf(), message.is_retained(), message.payload());
             }
             Event::Ended(_) => self.leave(),
         }
@@ -158,12 +158,12 @@ impl Broken {
         self.unanswered = 0;
         self.session.disconnected();
         self.retry_at = self.now + rand::random_range(50..500);
-        if self.flaw == Flaw::StopsWhenAlone {
+        if self.flaw == Flaw::StopsTasksWhenDisconnected {
             self.stop_all();
         }
     }
 
-    /// Its machine gives up what it does.
+    /// Stops a task on the machine.
     pub fn stop(&mut self, attempt: &Attempt) {
         self.machine.stop(self.now, attempt);
     }
@@ -174,15 +174,15 @@ impl Broken {
         }
     }
 
-    /// What comes in, as the flaw hears it.
-    fn hear(&mut self, leaf: Leaf, is_retained: bool, bytes: &[u8]) {
-        let is_retained = is_retained && self.flaw != Flaw::ObeysRetained;
+    /// Applies the flaw to an incoming message, and passes the result to the session.
+    fn handle_message(&mut self, leaf: Leaf, is_retained: bool, bytes: &[u8]) {
+        let is_retained = is_retained && self.flaw != Flaw::ObeysRetainedMessages;
         let heard = if is_retained { Some(bytes.to_vec()) } else { self.inbound(leaf, bytes) };
         let Some(bytes) = heard else { return };
         let mut outputs = self.session.receive_bytes(self.now, leaf, is_retained, &bytes);
         let is_hb = |output: &Output| matches!(output, Output::Publish(Message::Heartbeat(_)));
         match (self.flaw, leaf) {
-            (Flaw::NoBeatForTasks, Leaf::Cmd) | (Flaw::NoBeatForEpochs, Leaf::Leader) => {
+            (Flaw::NoHeartbeatForTasks, Leaf::Cmd) | (Flaw::NoHeartbeatForEpochs, Leaf::Leader) => {
                 outputs.retain(|output| !is_hb(output));
             }
             _ => {}
@@ -191,8 +191,8 @@ impl Broken {
         self.after_hearing(leaf);
     }
 
-    /// Says something to the session that nobody said.
-    pub fn whisper(&mut self, message: impl Into<Message>) {
+    /// Passes a fake message to the session, as if a controller had sent it.
+    pub fn inject(&mut self, message: impl Into<Message>) {
         let outputs = self.session.receive(self.now, message.into());
         self.apply(outputs);
     }
@@ -202,16 +202,16 @@ impl Broken {
         let outputs = self.session.tick(self.now);
         self.apply(outputs);
         self.at_each_step();
-        if self.flaw == Flaw::CountsBeatsAtOnce && self.unanswered > 3 {
+        if self.flaw == Flaw::CountsAdditionalHeartbeats && self.unanswered > 3 {
             self.leave();
         }
     }
 
-    /// The session learns how the machine is.
+    /// Polls the machine, and passes its status to the session.
     pub fn look(&mut self) {
         let happenings = self.machine.poll(self.now);
         let mut status = self.machine.status(self.now);
-        if let Some(pizza) = &self.takes_for {
+        if let Some(pizza) = &self.assumed_pizza {
             status.holds.iter_mut().for_each(|hold| hold.pizza = Some(pizza.clone()));
         }
         let outputs = self.session.observe(self.now, status, happenings);
@@ -227,7 +227,7 @@ impl Broken {
                 Output::Hold(is_held) => self.machine.hold(self.now, is_held),
                 Output::HeatOff(lane) => self.machine.heat_off(self.now, lane),
                 Output::Overdue(lane) => self.machine.on_overdue(self.now, lane),
-                Output::NextBroker if self.flaw == Flaw::StaysInSilence => {}
+                Output::NextBroker if self.flaw == Flaw::NeverSwitchesBroker => {}
                 Output::NextBroker => self.leave(),
                 Output::Selftest | Output::Brokers(_) | Output::Notice(_) => {}
             }
@@ -246,7 +246,7 @@ impl Broken {
         }
     }
 
-    /// A message as it should be published.
+    /// Encodes a message as a correct device would publish it.
     pub fn publication(&self, message: &Message) -> Publication {
         let leaf = message.leaf();
         let topic = Topic::Device(DEVICE.parse().unwrap(), leaf).name(&self.kitchen);

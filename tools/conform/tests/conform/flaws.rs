@@ -1,149 +1,155 @@
-//! One flaw each: what is wrong between a good session and the wire. Here is how it hears; how it speaks is in `said`.
+//! The flaws of the broken devices. This file implements the flaws in handling incoming messages, and `said` those in outgoing messages.
 
 use brigade_protocol::*;
 
-use crate::broken::Broken;
+use crate::broken::FlawedDevice;
 
-/// A second execution has a number of its own inside the device, and the first one's outside.
-pub const SECOND: u32 = 100_000;
+/// Offset that a device adds internally to the attempt number when it executes a task a second time. Its messages show the original number.
+pub const SECOND_RUN_OFFSET: u32 = 100_000;
 
-/// What a device does wrong.
+/// A fault in a device's behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flaw {
     None,
-    OtherClientId,
+    WrongClientId,
     NoWill,
-    WillOfAnotherConnection,
-    ForgetsFacts,
-    RefusesUnknownFields,
+    WillWithWrongN,
+    OmitsFactsAfterConnecting,
+    IgnoresMessagesWithUnknownFields,
     StateNotRetained,
-    StateOnce,
-    ObeysRetained,
-    ObeysAnyBoot,
-    ObeysLowerEpochs,
-    KnowsStaleIds,
-    SilentOnRepeats,
-    ObeysOldHolds,
-    RunsWhatWasCancelled,
-    DoesItAgain,
-    ForgivesRefusals,
-    ForgetsWithAck,
+    StateWithQos0,
+    ObeysRetainedMessages,
+    IgnoresBootOfInstructions,
+    IgnoresEpochOfInstructions,
+    RemembersStaleIds,
+    IgnoresRepeatedInstructions,
+    ObeysOutdatedHolds,
+    RunsTasksCancelledBeforeArrival,
+    RunsAttemptsTwice,
+    RunsRejectedAttempts,
+    ForgetsAcknowledgedAttempts,
     ForgetsAfterFiveSeconds,
-    StartsUnasked,
+    StartsWithoutLease,
     TakesAnyLease,
-    LeaseFromReceipt,
-    LeaseOfAnyBoot,
-    LeaseOfAnyEpoch,
-    TakesEarlierAnswers,
-    KeepsTheWord,
-    NoBeatForTasks,
-    NoBeatForEpochs,
-    EpochVoidsNothing,
-    NeverExpires,
-    TwoTasksInOnePlace,
-    DancesOnDemand,
-    ForgetsWhatIsOver,
-    StopsWhenAlone,
-    OrphansNeverStart,
-    OrphansStartLate,
-    StaysInSilence,
-    CountsBeatsAtOnce,
+    CountsLeaseFromReceipt,
+    IgnoresBootOfLeases,
+    IgnoresEpochOfLeases,
+    AcceptsOutdatedLeases,
+    KeepsOmittedInstructions,
+    NoHeartbeatForTasks,
+    NoHeartbeatForEpochs,
+    KeepsLeasesOfLowerEpochs,
+    NeverExpiresTasks,
+    AcceptsTwoTasksInOneLane,
+    AcceptsUnknownInstructions,
+    ForgetsEndedTasks,
+    StopsTasksWhenDisconnected,
+    NeverStartsOrphanedTasks,
+    StartsOrphanedTasksLate,
+    NeverSwitchesBroker,
+    CountsAdditionalHeartbeats,
     NoWatchdog,
-    StopsWhatMustEnd,
+    CancelsUncancellableTasks,
     ObeysOtherZones,
-    RevStands,
-    OldRevInBeats,
-    OddProgress,
+    ConstantRev,
+    OldRevInHeartbeats,
+    UnroundedProgress,
     NoErrorsField,
-    GoesBack,
-    SameBoot,
-    NamesNoPizza,
-    LoadedIsFull,
-    RemembersItsPizza,
-    StopsBakes,
-    NeverOverdue,
-    ForgetsThatItWasFull,
-    ReadsIds,
-    DeafToZones,
-    ForgetsGoodbyes,
-    ObeysInOrder,
-    RefusesWhatShouldWait,
-    DeafWhileHeld,
-    GuessesTimes,
-    DeafToHeldLeases,
-    HoldsOn,
-    KeepsTheHold,
-    ShamsHolds,
-    HoldStopsTheClock,
-    NeverStops,
-    CallsItExpired,
-    KeepsItsBeat,
-    UnknownIsInvalid,
-    HeldIsBusy,
-    InvalidIsUnsupported,
-    FullIsInvalid,
-    HoldComesFirst,
-    SettlesWhileBusy,
-    TakesANinthDone,
-    TakesANinthToDo,
-    ShortMemory,
+    TasksMoveBackward,
+    ReusesBootId,
+    OmitsPizzaId,
+    TreatsOccupiedSlotAsLoaded,
+    RemembersPizzaAfterReboot,
+    WatchdogStopsBakes,
+    NeverReportsOverdue,
+    NotOverdueAfterReboot,
+    RejectsUnusualIds,
+    IgnoresZoneCommands,
+    IgnoresEpochOfDownMessages,
+    RequiresAscendingIds,
+    RejectsDelayedTasks,
+    IgnoresFactsRequestWhileHeld,
+    WrongDefaultForStartTime,
+    IgnoresHoldByLease,
+    LeaseNeverEndsZoneHold,
+    ZoneResumeKeepsLeaseHold,
+    PretendsToBeHeld,
+    HoldPausesWatchdog,
+    IgnoresCancellation,
+    ReportsCancelledAsExpired,
+    IgnoresNewHeartbeatInterval,
+    ReportsUnsupportedAsInvalid,
+    ReportsHeldAsBusy,
+    ReportsInvalidAsUnsupported,
+    ReportsOccupiedAsInvalid,
+    ChecksModeFirst,
+    AcceptsSettingsWhileBusy,
+    AcceptsNinthUnacknowledgedTask,
+    AcceptsNinthActiveTask,
+    ReportsFewResults,
     AlwaysIdle,
-    StoppedClock,
-    LazyHeart,
-    AnswersQuestions,
-    CountsDown,
-    TalksTooMuch,
+    ConstantUptime,
+    SlowHeartbeats,
+    ReportsResultsOfStateRequests,
+    DecreasesN,
+    OversizedFacts,
     NoVersion,
-    TwoBoots,
-    OutOfBounds,
-    MovesWithoutPower,
-    BakesForHours,
-    KeepsTheHeat,
+    WrongBootInConn,
+    FactsOutOfBounds,
+    MovesAfterReboot,
+    AcceptsAnyBakeDuration,
+    IgnoresHeatOff,
 }
 
 impl Flaw {
-    /// What is wrong with what it can do.
+    /// Applies flaws that affect the device's facts.
     pub fn change_facts(self, facts: &mut Facts) {
         match self {
-            Self::StopsWhatMustEnd => facts.actions.iter_mut().for_each(|action| action.cancel = CancelClass::Always),
-            Self::TwoTasksInOnePlace => facts.lanes = vec![0, 1],
-            Self::NeverStops => facts.actions.iter_mut().for_each(|action| action.cancel = CancelClass::Never),
+            Self::CancelsUncancellableTasks => {
+                facts.actions.iter_mut().for_each(|action| action.cancel = CancelClass::Always)
+            }
+            Self::AcceptsTwoTasksInOneLane => facts.lanes = vec![0, 1],
+            Self::IgnoresCancellation => facts.actions.iter_mut().for_each(|action| action.cancel = CancelClass::Never),
             _ => {}
         }
     }
 
-    /// What is wrong with its will.
+    /// Applies flaws that affect the device's will.
     pub fn change_will(self, will: Conn) -> Option<Conn> {
         match self {
             Self::NoWill => None,
-            Self::WillOfAnotherConnection => Some(Conn { n: will.n + 7, ..will }),
-            Self::CountsDown => Some(Conn { n: 1_000 - will.n, ..will }),
-            Self::TwoBoots => Some(Conn { boot: will.boot ^ 1, ..will }),
+            Self::WillWithWrongN => Some(Conn { n: will.n + 7, ..will }),
+            Self::DecreasesN => Some(Conn { n: 1_000 - will.n, ..will }),
+            Self::WrongBootInConn => Some(Conn { boot: will.boot ^ 1, ..will }),
             _ => Some(will),
         }
     }
 }
 
-impl Broken {
-    /// What it makes of what comes in. None: it does not hear it.
+impl FlawedDevice {
+    /// Applies the flaw to an incoming message. Returns None if the device ignores the message.
     pub fn inbound(&mut self, leaf: Leaf, bytes: &[u8]) -> Option<Vec<u8>> {
-        if self.flaw == Flaw::RefusesUnknownFields && String::from_utf8_lossy(bytes).contains("x-later") {
+        if self.flaw == Flaw::IgnoresMessagesWithUnknownFields && String::from_utf8_lossy(bytes).contains("x-later") {
             return None;
         }
         let Ok(mut message) = Message::decode(leaf, bytes) else { return Some(bytes.to_vec()) };
         match &mut message {
             Message::Cmd(cmd) => {
-                let is_heard = self.hear_cmd(cmd);
+                let is_heard = self.change_cmd(cmd);
                 return is_heard.then(|| message.encode());
             }
-            Message::Lease(lease) => self.hear_lease(lease),
+            Message::Lease(lease) => self.change_lease(lease),
             Message::AllCmd(cmd) if self.flaw == Flaw::ObeysOtherZones => cmd.zone = None,
-            Message::AllCmd(_) if self.flaw == Flaw::DeafToZones => return None,
-            Message::AllCmd(cmd) if cmd.op == ZoneOp::Resume && self.flaw == Flaw::KeepsTheHold && self.lease_holds => {
+            Message::AllCmd(_) if self.flaw == Flaw::IgnoresZoneCommands => return None,
+            Message::AllCmd(cmd)
+                if cmd.op == ZoneOp::Resume && self.flaw == Flaw::ZoneResumeKeepsLeaseHold && self.lease_holds =>
+            {
                 return None;
             }
             Message::AllCmd(cmd) if cmd.zone.is_none() => self.zone_holds = cmd.op == ZoneOp::Hold,
-            Message::Leader(leader) if leader.st == LeaderState::Down && self.flaw == Flaw::ForgetsGoodbyes => {
+            Message::Leader(leader)
+                if leader.st == LeaderState::Down && self.flaw == Flaw::IgnoresEpochOfDownMessages =>
+            {
                 return None;
             }
             _ => {}
@@ -156,13 +162,13 @@ impl Broken {
         self.counter
     }
 
-    /// False: it does not hear this one.
-    fn hear_cmd(&mut self, cmd: &mut Cmd) -> bool {
+    /// Returns false if the device ignores this instruction.
+    fn change_cmd(&mut self, cmd: &mut Cmd) -> bool {
         let (own_boot, fence) = (self.session.state().boot, self.session.fence());
         match self.flaw {
-            Flaw::ObeysAnyBoot => cmd.boot = own_boot,
-            Flaw::ObeysLowerEpochs => cmd.epoch = cmd.epoch.max(fence),
-            Flaw::KnowsStaleIds => {
+            Flaw::IgnoresBootOfInstructions => cmd.boot = own_boot,
+            Flaw::IgnoresEpochOfInstructions => cmd.epoch = cmd.epoch.max(fence),
+            Flaw::RemembersStaleIds => {
                 if self.stale.contains(&cmd.id) {
                     return false;
                 }
@@ -170,54 +176,58 @@ impl Broken {
                     self.stale.push(cmd.id);
                 }
             }
-            Flaw::ObeysInOrder if cmd.id < self.highest => return false,
-            Flaw::DeafWhileHeld if cmd.op == Op::FactsGet && self.session.state().cond == Condition::Held => {
+            Flaw::RequiresAscendingIds if cmd.id < self.highest => return false,
+            Flaw::IgnoresFactsRequestWhileHeld
+                if cmd.op == Op::FactsGet && self.session.state().cond == Condition::Held =>
+            {
                 return false;
             }
             _ => {}
         }
         self.highest = self.highest.max(cmd.id);
         if matches!(cmd.op, Op::StateGet | Op::FactsGet) {
-            self.questions.push(cmd.id);
+            self.state_requests.push(cmd.id);
         }
-        if self.flaw == Flaw::ObeysOldHolds && matches!(cmd.op, Op::Hold | Op::Resume) {
+        if self.flaw == Flaw::ObeysOutdatedHolds && matches!(cmd.op, Op::Hold | Op::Resume) {
             cmd.idx = self.next();
         }
         let done = |result: &InstructionResult| result.id == cmd.id && result.res == CommandResult::Done;
         let is_repeat = self.session.state().cmds.iter().any(done);
         match &mut cmd.op {
-            Op::HeatOff(_) if self.flaw == Flaw::KeepsTheHeat => return false,
+            Op::HeatOff(_) if self.flaw == Flaw::IgnoresHeatOff => return false,
             Op::TaskStart(task) => {
-                if is_repeat && self.flaw == Flaw::SilentOnRepeats {
+                if is_repeat && self.flaw == Flaw::IgnoresRepeatedInstructions {
                     return false;
                 }
-                if self.flaw == Flaw::ReadsIds && task.pizza.as_str().contains("__") {
+                if self.flaw == Flaw::RejectsUnusualIds && task.pizza.as_str().contains("__") {
                     return false;
                 }
-                self.hear_task(cmd.id, task);
+                self.change_task(cmd.id, task);
             }
-            Op::Hold | Op::Resume if self.flaw == Flaw::ShamsHolds => {
-                self.shams_hold = cmd.op == Op::Hold;
+            Op::Hold | Op::Resume if self.flaw == Flaw::PretendsToBeHeld => {
+                self.pretends_to_be_held = cmd.op == Op::Hold;
                 cmd.op = Op::Ack(Attempt { id: "nothing".parse().unwrap(), att: 1 });
             }
             Op::TaskCancel(attempt) if self.is_waiting(attempt) => {
-                self.fates.insert(attempt.clone(), "cancelled in time");
+                self.fates.insert(attempt.clone(), "cancelled while waiting");
             }
             Op::TaskCancel(attempt) => {
-                self.fates.entry(attempt.clone()).or_insert("cancelled first");
-                self.mean_the_second(attempt);
+                self.fates.entry(attempt.clone()).or_insert("cancelled before it arrived");
+                self.redirect_to_second_run(attempt);
             }
             Op::Ack(attempt) => {
                 self.fates.insert(attempt.clone(), "acknowledged");
                 self.acknowledged_at.insert(attempt.clone(), self.now);
-                self.mean_the_second(attempt);
+                self.redirect_to_second_run(attempt);
             }
             Op::ConfigSet(setting) => {
                 self.orphan_ms = setting.orphan_ms.unwrap_or(self.orphan_ms);
                 match self.flaw {
-                    Flaw::KeepsItsBeat if setting.hb_ms == Some(250) => setting.hb_ms = Some(crate::broken::HB_MS),
-                    Flaw::OrphansNeverStart => setting.orphan_ms = Some(0),
-                    Flaw::OrphansStartLate => setting.orphan_ms = Some(600_000),
+                    Flaw::IgnoresNewHeartbeatInterval if setting.hb_ms == Some(250) => {
+                        setting.hb_ms = Some(crate::broken::HB_MS)
+                    }
+                    Flaw::NeverStartsOrphanedTasks => setting.orphan_ms = Some(0),
+                    Flaw::StartsOrphanedTasksLate => setting.orphan_ms = Some(600_000),
                     _ => {}
                 }
             }
@@ -231,15 +241,15 @@ impl Broken {
         self.session.state().tasks.iter().any(is_it)
     }
 
-    /// What is said of an attempt means its second execution, where there is one.
-    fn mean_the_second(&self, attempt: &mut Attempt) {
-        let second = Attempt { att: attempt.att.saturating_add(SECOND), ..attempt.clone() };
+    /// Redirects an instruction for an attempt to its second execution, if there is one.
+    fn redirect_to_second_run(&self, attempt: &mut Attempt) {
+        let second = Attempt { att: attempt.att.saturating_add(SECOND_RUN_OFFSET), ..attempt.clone() };
         if self.session.state().tasks.iter().any(|line| line.attempt == second) {
             *attempt = second;
         }
     }
 
-    fn hear_task(&mut self, id: InstructionId, task: &mut TaskStart) {
+    fn change_task(&mut self, id: InstructionId, task: &mut TaskStart) {
         let fate = self.fates.get(&task.attempt).copied();
         let state = self.session.state();
         let line = state.tasks.iter().find(|line| line.attempt == task.attempt);
@@ -249,88 +259,90 @@ impl Broken {
             .iter()
             .any(|cmd| self.starts.get(&cmd.id) == Some(&task.attempt) && cmd.res != CommandResult::Done);
         let since_ack = self.acknowledged_at.get(&task.attempt).map(|at| self.now - at);
-        let does_again = match self.flaw {
-            Flaw::DoesItAgain => is_over && fate != Some("cancelled first"),
-            Flaw::RunsWhatWasCancelled => fate == Some("cancelled first"),
-            Flaw::ForgivesRefusals => line.is_none() && has_results && since_ack.is_none(),
-            Flaw::ForgetsWithAck => fate == Some("acknowledged"),
+        let runs_again = match self.flaw {
+            Flaw::RunsAttemptsTwice => is_over && fate != Some("cancelled before it arrived"),
+            Flaw::RunsTasksCancelledBeforeArrival => fate == Some("cancelled before it arrived"),
+            Flaw::RunsRejectedAttempts => line.is_none() && has_results && since_ack.is_none(),
+            Flaw::ForgetsAcknowledgedAttempts => fate == Some("acknowledged"),
             Flaw::ForgetsAfterFiveSeconds => since_ack.is_some_and(|ms| ms > 5_000),
             _ => false,
         };
-        if self.flaw == Flaw::BakesForHours {
+        if self.flaw == Flaw::AcceptsAnyBakeDuration {
             task.params.ms = task.params.ms.map(|ms| ms.min(1_000));
         }
         if let Some(max_ms) = task.max_ms {
             self.max_ms.insert(task.attempt.clone(), max_ms);
         }
-        if self.flaw == Flaw::LoadedIsFull {
-            self.takes_for = Some(task.pizza.clone());
+        if self.flaw == Flaw::TreatsOccupiedSlotAsLoaded {
+            self.assumed_pizza = Some(task.pizza.clone());
             self.look();
         }
         if !self.starts.contains_key(&id) {
-            self.fates.insert(task.attempt.clone(), "asked for");
+            self.fates.insert(task.attempt.clone(), "requested");
         }
         self.starts.insert(id, task.attempt.clone());
-        if does_again {
-            task.attempt.att += SECOND;
+        if runs_again {
+            task.attempt.att += SECOND_RUN_OFFSET;
         }
         match self.flaw {
-            Flaw::GuessesTimes if task.start_within_ms.is_none() => task.start_within_ms = Some(600_000),
-            Flaw::RefusesWhatShouldWait if matches!(task.after, Some(After::Delay { .. })) => {
+            Flaw::WrongDefaultForStartTime if task.start_within_ms.is_none() => task.start_within_ms = Some(600_000),
+            Flaw::RejectsDelayedTasks if matches!(task.after, Some(After::Delay { .. })) => {
                 let is_taken = state.tasks.iter().any(|l| l.lane == Some(task.lane) && !l.st.is_over());
                 task.after = task.after.take().filter(|_| !is_taken);
             }
-            Flaw::NeverExpires if task.start_within_ms.is_some() => task.start_within_ms = Some(600_000),
-            Flaw::TwoTasksInOnePlace if state.tasks.iter().any(|l| l.lane == Some(0) && !l.st.is_over()) => {
+            Flaw::NeverExpiresTasks if task.start_within_ms.is_some() => task.start_within_ms = Some(600_000),
+            Flaw::AcceptsTwoTasksInOneLane if state.tasks.iter().any(|l| l.lane == Some(0) && !l.st.is_over()) => {
                 task.lane = if task.lane == 0 { 1 } else { task.lane };
             }
             _ => {}
         }
     }
 
-    fn hear_lease(&mut self, lease: &mut Lease) {
+    fn change_lease(&mut self, lease: &mut Lease) {
         self.unanswered = 0;
         self.lease_holds = lease.held;
         let state = self.session.state();
         let last = self.sent.keys().next_back().copied().unwrap_or(0);
         match self.flaw {
             Flaw::TakesAnyLease if !lease.open.is_empty() => lease.open = self.starts.keys().copied().collect(),
-            Flaw::LeaseFromReceipt => {
+            Flaw::CountsLeaseFromReceipt => {
                 lease.l_ms += self.sent.get(&lease.seq).map_or(0, |at| self.now - at);
             }
-            Flaw::DeafToHeldLeases => lease.held = false,
-            Flaw::HoldsOn => lease.held |= self.zone_holds,
-            Flaw::LeaseOfAnyBoot => lease.boot = state.boot,
-            Flaw::LeaseOfAnyEpoch => lease.epoch = lease.epoch.max(self.session.fence()),
-            Flaw::TakesEarlierAnswers if !lease.open.is_empty() => lease.seq = last,
-            Flaw::KeepsTheWord if (lease.boot, lease.epoch, lease.seq) == (state.boot, state.fence.epoch, last) => {
+            Flaw::IgnoresHoldByLease => lease.held = false,
+            Flaw::LeaseNeverEndsZoneHold => lease.held |= self.zone_holds,
+            Flaw::IgnoresBootOfLeases => lease.boot = state.boot,
+            Flaw::IgnoresEpochOfLeases => lease.epoch = lease.epoch.max(self.session.fence()),
+            Flaw::AcceptsOutdatedLeases if !lease.open.is_empty() => lease.seq = last,
+            Flaw::KeepsOmittedInstructions
+                if (lease.boot, lease.epoch, lease.seq) == (state.boot, state.fence.epoch, last) =>
+            {
                 lease.open.extend(&self.named);
                 self.named = lease.open.clone();
             }
             _ => {}
         }
-        if self.flaw == Flaw::EpochVoidsNothing {
+        if self.flaw == Flaw::KeepsLeasesOfLowerEpochs {
             self.named = lease.open.clone();
         }
     }
 
-    /// What it does by itself after a message.
+    /// Applies flaws that take effect after a message has been handled.
     pub fn after_hearing(&mut self, leaf: Leaf) {
-        if self.flaw == Flaw::EpochVoidsNothing && leaf == Leaf::Leader && !self.named.is_empty() {
-            self.lease_to_itself(self.named.clone());
+        if self.flaw == Flaw::KeepsLeasesOfLowerEpochs && leaf == Leaf::Leader && !self.named.is_empty() {
+            self.inject_lease(self.named.clone());
         }
     }
 
-    /// What it does by itself at each step.
+    /// Applies flaws that take effect at each step.
     pub fn at_each_step(&mut self) {
         let state = self.session.state();
-        if self.flaw == Flaw::HoldStopsTheClock {
+        if self.flaw == Flaw::HoldPausesWatchdog {
             self.session.set_watchdog(state.cond != Condition::Held);
         }
-        if self.flaw == Flaw::StartsUnasked && state.tasks.iter().any(|line| line.st == TaskState::Waiting) {
-            self.lease_to_itself(self.starts.keys().copied().collect());
+        if self.flaw == Flaw::StartsWithoutLease && state.tasks.iter().any(|line| line.st == TaskState::Waiting) {
+            self.inject_lease(self.starts.keys().copied().collect());
         }
-        if self.flaw == Flaw::StopsBakes {
+        if self.flaw == Flaw::WatchdogStopsBakes {
             for line in state.tasks.iter().filter(|line| line.st == TaskState::Running) {
                 let since = *self.running_since.entry(line.attempt.clone()).or_insert(self.now);
                 if self.max_ms.get(&line.attempt).is_some_and(|max_ms| self.now - since > *max_ms) {
@@ -338,23 +350,23 @@ impl Broken {
                 }
             }
         }
-        if self.flaw == Flaw::ForgetsWhatIsOver {
+        if self.flaw == Flaw::ForgetsEndedTasks {
             for line in state.tasks.iter().filter(|line| line.st.is_over()) {
                 let since = *self.over_since.entry(line.attempt.clone()).or_insert(self.now);
                 if self.now - since > 150 {
                     let index = self.next();
                     let (id, epoch) = (InstructionId { index, n: 0 }, self.session.fence());
                     let op = Op::Ack(line.attempt.clone());
-                    self.whisper(Cmd { id, boot: state.boot, epoch, idx: index, ttl_ms: 1_000, op });
+                    self.inject(Cmd { id, boot: state.boot, epoch, idx: index, ttl_ms: 1_000, op });
                 }
             }
         }
     }
 
-    fn lease_to_itself(&mut self, open: Vec<InstructionId>) {
+    fn inject_lease(&mut self, open: Vec<InstructionId>) {
         let seq = self.sent.keys().next_back().copied().unwrap_or(0);
         let (boot, epoch) = (self.session.state().boot, self.session.fence());
         let held = self.session.state().cond == Condition::Held;
-        self.whisper(Lease { boot, seq, epoch, l_ms: 60_000, held, open });
+        self.inject(Lease { boot, seq, epoch, l_ms: 60_000, held, open });
     }
 }

@@ -1,4 +1,5 @@
-//! Devices that keep every rule: the own simulators of every kind, and the robot that was written after the documents alone.
+//! Tests devices that follow every rule: simulated devices of every kind, and a robot in Python that was written from the documentation
+//! alone.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use crate::python::Robot;
 use crate::support::{failures, judge, reasons};
 
-/// Every kind, and which rules can't be tried on it because they are about other kinds.
+/// Every kind of device, with the rules that must be skipped because they apply only to other kinds.
 const KINDS: [(&str, DeviceKind, &[&str]); 5] = [
     ("before", DeviceKind::BeforeOven, &["O1", "O2", "O3", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
     ("after", DeviceKind::AfterOven, &["G1", "G2", "O1", "O2", "O3", "R10.1", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
@@ -25,8 +26,8 @@ const KINDS: [(&str, DeviceKind, &[&str]); 5] = [
     ("human", DeviceKind::Human, &["O1", "O2", "O3", "R5.6", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
 ];
 
-/// A line of one device.
-fn one(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
+/// Starts a single simulated device.
+fn start_device(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     let mut line = Line::built_in(kitchen.parse().unwrap(), vec![broker.to_owned()]);
     (line.hb_ms, line.speed_pct) = (200, 5_000);
     let zone = Some("line-a".parse().unwrap());
@@ -36,7 +37,7 @@ fn one(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     line::start(line, CancellationToken::new()).unwrap()
 }
 
-/// Hands on a simulated device.
+/// Returns functions for the manual steps of a simulated device.
 fn hands(line: &Arc<LineHandle>) -> Hands {
     let id: DeviceId = "device1".parse().unwrap();
     let call = |deed: fn(&LineHandle, &DeviceId) -> Result<(), String>| {
@@ -49,7 +50,7 @@ fn hands(line: &Arc<LineHandle>) -> Hands {
             let put = line.world().put(Place::new(id.clone(), 0), "something".parse().unwrap());
             put.map_err(|mishap| format!("{mishap:?}"))
         }),
-        clear: call(|line, id| line.clear(id, 0).map(drop).ok_or("there was nothing".to_owned())),
+        clear: call(|line, id| line.clear(id, 0).map(drop).ok_or("the slot was already empty".to_owned())),
         still: call(|_, _| Ok(())),
     }
 }
@@ -63,18 +64,18 @@ fn assert_conforms(name: &str, report: &Report, other_kinds: &[&str]) {
     assert_eq!(skipped, expected, "{name}:\n{}", reasons(report));
 }
 
-/// One test for both, so that they wait side by side on two cores: most of their minute and a half is waiting for what must not happen.
+/// One test covers both, so that they run in parallel on two cores. It spends most of its 90 s waiting for events that must not occur.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "make conform runs it: a minute and a half of waiting, by clocks that a busy machine upsets"]
-async fn simulated_devices_of_every_kind_and_the_robot_written_after_the_documents_keep_every_rule() {
-    futures::future::join(judge_simulated_devices(), judge_the_robot()).await;
+#[ignore = "takes 90 s and may fail on a busy machine; `make conform` runs it"]
+async fn simulated_devices_and_python_robot_follow_every_rule() {
+    futures::future::join(judge_simulated_devices(), judge_robot()).await;
 }
 
 async fn judge_simulated_devices() {
     let brokers = AnyBroker::all();
     let pairs = brokers.iter().flat_map(|broker| KINDS.map(|kind| (broker, kind)));
     let judged = pairs.map(|(broker, (name, kind, other_kinds))| async move {
-        let line = Arc::new(one(name, &broker.url(), kind));
+        let line = Arc::new(start_device(name, &broker.url(), kind));
         let report = judge(&broker.url(), name, "device1", hands(&line)).await;
         (format!("{name} over {}", broker.name()), report, other_kinds)
     });
@@ -84,12 +85,12 @@ async fn judge_simulated_devices() {
     }
 }
 
-async fn judge_the_robot() {
+async fn judge_robot() {
     let brokers = AnyBroker::all();
     let judged = brokers.iter().map(|broker| async {
         let url = broker.url();
         let hands =
-            Hands { power_cycle: power_of_the_robot(&url), still: Hand::Call(Box::new(|| Ok(()))), ..Hands::default() };
+            Hands { power_cycle: power_cycle_robot(&url), still: Hand::Call(Box::new(|| Ok(()))), ..Hands::default() };
         judge(&url, "python", "robot9", hands).await
     });
     let reports = futures::future::join_all(judged).await;
@@ -98,8 +99,8 @@ async fn judge_the_robot() {
     }
 }
 
-/// Starts the robot, with a hand on its power switch.
-fn power_of_the_robot(url: &str) -> Hand {
+/// Starts the robot, and returns the function that restarts it.
+fn power_cycle_robot(url: &str) -> Hand {
     let url = url.to_owned();
     let mut robot = Some(Robot::start(&url, "python", "robot9"));
     Hand::Call(Box::new(move || {

@@ -1,8 +1,8 @@
-//! `brigade-conform` against devices that keep every rule, and against devices that break one each.
+//! Tests `brigade-conform` with devices that follow every rule, and with devices that break one rule each.
 
 #[path = "../../../../tests/support/python.rs"]
 mod python;
-#[expect(dead_code, reason = "a controller that is only heard needs a part of it")]
+#[expect(dead_code, reason = "these tests use only part of it")]
 #[path = "../../../../tests/support/session_controller.rs"]
 mod session_controller;
 

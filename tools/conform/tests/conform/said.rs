@@ -1,39 +1,39 @@
-//! How a device with a flaw speaks.
+//! Flaws in the messages that a device sends.
 
 use brigade_mqtt::{Publication, Qos};
 use brigade_protocol::*;
 use serde_json::Value;
 
-use crate::broken::{Broken, HB_MS};
-use crate::flaws::{Flaw, SECOND};
+use crate::broken::{FlawedDevice, HB_MS};
+use crate::flaws::{Flaw, SECOND_RUN_OFFSET};
 
-impl Broken {
-    /// What it makes of what it says. None: it does not say it.
+impl FlawedDevice {
+    /// Applies the flaw to an outgoing message. Returns None if the message is not sent.
     pub fn outbound(&mut self, mut message: Message) -> Option<Publication> {
         match &mut message {
             Message::Facts(facts) => {
-                if self.flaw == Flaw::ForgetsFacts && self.now - self.connected_at < 100 {
+                if self.flaw == Flaw::OmitsFactsAfterConnecting && self.now - self.connected_at < 100 {
                     return None;
                 }
-                self.say_facts(facts);
+                self.change_sent_facts(facts);
             }
-            Message::State(state) => self.say_state(state),
+            Message::State(state) => self.change_state(state),
             Message::Heartbeat(beat) => match self.flaw {
-                Flaw::OldRevInBeats => beat.rev = beat.rev.saturating_sub(1),
-                Flaw::RevStands => beat.rev = 1,
-                Flaw::StoppedClock => beat.up_ms = 1_000,
-                Flaw::LazyHeart if self.now - self.beat_at < HB_MS * 7 / 4 => return None,
+                Flaw::OldRevInHeartbeats => beat.rev = beat.rev.saturating_sub(1),
+                Flaw::ConstantRev => beat.rev = 1,
+                Flaw::ConstantUptime => beat.up_ms = 1_000,
+                Flaw::SlowHeartbeats if self.now - self.beat_at < HB_MS * 7 / 4 => return None,
                 _ => self.beat_at = self.now,
             },
             Message::Conn(conn) => match self.flaw {
-                Flaw::CountsDown => conn.n = 1_000 - conn.n,
-                Flaw::TwoBoots => conn.boot ^= 1,
+                Flaw::DecreasesN => conn.n = 1_000 - conn.n,
+                Flaw::WrongBootInConn => conn.boot ^= 1,
                 _ => {}
             },
             _ => {}
         }
         let mut publication = self.publication(&message);
-        if message.leaf() == Leaf::Facts && self.flaw == Flaw::TalksTooMuch {
+        if message.leaf() == Leaf::Facts && self.flaw == Flaw::OversizedFacts {
             change_json(&mut publication, |value| value["x-more"] = "x".repeat(17_000).into());
         }
         if message.leaf() == Leaf::State {
@@ -42,7 +42,7 @@ impl Broken {
                     value.as_object_mut().unwrap().remove("v");
                 }),
                 Flaw::StateNotRetained => publication.retain = false,
-                Flaw::StateOnce => publication.qos = Qos::AtMostOnce,
+                Flaw::StateWithQos0 => publication.qos = Qos::AtMostOnce,
                 Flaw::NoErrorsField => change_json(&mut publication, |value| {
                     value.as_object_mut().unwrap().remove("errors");
                 }),
@@ -52,99 +52,111 @@ impl Broken {
         Some(publication)
     }
 
-    fn say_facts(&self, facts: &mut Facts) {
+    fn change_sent_facts(&self, facts: &mut Facts) {
         match self.flaw {
-            Flaw::StopsWhatMustEnd => {
+            Flaw::CancelsUncancellableTasks => {
                 facts.actions.iter_mut().for_each(|action| action.cancel = CancelClass::UntilStart)
             }
-            Flaw::TwoTasksInOnePlace => facts.lanes = vec![0],
-            Flaw::NeverStops => facts.actions.iter_mut().for_each(|action| action.cancel = CancelClass::Always),
-            Flaw::OutOfBounds => facts.actions.iter_mut().for_each(|action| action.typ_ms = 100_000_000),
-            Flaw::OrphansNeverStart | Flaw::OrphansStartLate => facts.orphan_ms = self.orphan_ms,
+            Flaw::AcceptsTwoTasksInOneLane => facts.lanes = vec![0],
+            Flaw::IgnoresCancellation => {
+                facts.actions.iter_mut().for_each(|action| action.cancel = CancelClass::Always)
+            }
+            Flaw::FactsOutOfBounds => facts.actions.iter_mut().for_each(|action| action.typ_ms = 100_000_000),
+            Flaw::NeverStartsOrphanedTasks | Flaw::StartsOrphanedTasksLate => facts.orphan_ms = self.orphan_ms,
             _ => {}
         }
     }
 
-    fn say_state(&mut self, state: &mut State) {
+    fn change_state(&mut self, state: &mut State) {
         for line in &mut state.tasks {
-            line.attempt.att -= if (SECOND..2 * SECOND).contains(&line.attempt.att) { SECOND } else { 0 };
+            line.attempt.att -= if (SECOND_RUN_OFFSET..2 * SECOND_RUN_OFFSET).contains(&line.attempt.att) {
+                SECOND_RUN_OFFSET
+            } else {
+                0
+            };
         }
         match self.flaw {
-            Flaw::TwoTasksInOnePlace => state.tasks.iter_mut().for_each(|line| line.lane = line.lane.map(|_| 0)),
-            Flaw::UnknownIsInvalid => {
-                self.reword(state, CommandResult::RejectedUnsupported, CommandResult::RejectedInvalid)
+            Flaw::AcceptsTwoTasksInOneLane => state.tasks.iter_mut().for_each(|line| line.lane = line.lane.map(|_| 0)),
+            Flaw::ReportsUnsupportedAsInvalid => {
+                self.replace_result(state, CommandResult::RejectedUnsupported, CommandResult::RejectedInvalid)
             }
-            Flaw::HeldIsBusy => self.reword(state, CommandResult::RejectedMode, CommandResult::RejectedBusy),
-            Flaw::InvalidIsUnsupported => {
-                self.reword(state, CommandResult::RejectedInvalid, CommandResult::RejectedUnsupported);
+            Flaw::ReportsHeldAsBusy => {
+                self.replace_result(state, CommandResult::RejectedMode, CommandResult::RejectedBusy)
             }
-            Flaw::FullIsInvalid => self.reword(state, CommandResult::RejectedOccupied, CommandResult::RejectedInvalid),
-            Flaw::HoldComesFirst if state.cond == Condition::Held => {
-                self.reword(state, CommandResult::RejectedUnsupported, CommandResult::RejectedMode);
+            Flaw::ReportsInvalidAsUnsupported => {
+                self.replace_result(state, CommandResult::RejectedInvalid, CommandResult::RejectedUnsupported);
             }
-            Flaw::TakesANinthDone if state.tasks.iter().filter(|line| line.st.is_over()).count() >= 8 => {
-                self.reword(state, CommandResult::RejectedBusy, CommandResult::Done);
+            Flaw::ReportsOccupiedAsInvalid => {
+                self.replace_result(state, CommandResult::RejectedOccupied, CommandResult::RejectedInvalid)
             }
-            Flaw::TakesANinthToDo if state.tasks.iter().filter(|line| !line.st.is_over()).count() >= 8 => {
-                self.reword(state, CommandResult::RejectedBusy, CommandResult::Done);
+            Flaw::ChecksModeFirst if state.cond == Condition::Held => {
+                self.replace_result(state, CommandResult::RejectedUnsupported, CommandResult::RejectedMode);
             }
-            Flaw::SettlesWhileBusy => {
+            Flaw::AcceptsNinthUnacknowledgedTask
+                if state.tasks.iter().filter(|line| line.st.is_over()).count() >= 8 =>
+            {
+                self.replace_result(state, CommandResult::RejectedBusy, CommandResult::Done);
+            }
+            Flaw::AcceptsNinthActiveTask if state.tasks.iter().filter(|line| !line.st.is_over()).count() >= 8 => {
+                self.replace_result(state, CommandResult::RejectedBusy, CommandResult::Done);
+            }
+            Flaw::AcceptsSettingsWhileBusy => {
                 let is_busy = |cmd: &&mut InstructionResult| {
                     cmd.res == CommandResult::RejectedBusy && !self.starts.contains_key(&cmd.id)
                 };
                 state.cmds.iter_mut().filter(is_busy).for_each(|cmd| cmd.res = CommandResult::Done);
             }
-            Flaw::ShamsHolds if self.shams_hold => state.cond = Condition::Held,
-            Flaw::CallsItExpired => {
+            Flaw::PretendsToBeHeld if self.pretends_to_be_held => state.cond = Condition::Held,
+            Flaw::ReportsCancelledAsExpired => {
                 for line in state.tasks.iter_mut().filter(|line| line.st == TaskState::Cancelled) {
-                    if self.fates.get(&line.attempt) == Some(&"cancelled in time") {
+                    if self.fates.get(&line.attempt) == Some(&"cancelled while waiting") {
                         line.st = TaskState::Expired;
                     }
                 }
             }
-            Flaw::ShortMemory => {
+            Flaw::ReportsFewResults => {
                 let many = state.cmds.len();
                 state.cmds.drain(..many.saturating_sub(3));
             }
             Flaw::AlwaysIdle if state.cond == Condition::Execute => state.cond = Condition::Idle,
-            Flaw::AnswersQuestions => {
+            Flaw::ReportsResultsOfStateRequests => {
                 let answer = |id: &InstructionId| InstructionResult { id: *id, res: CommandResult::Done };
-                state.cmds.extend(self.questions.iter().rev().take(4).map(answer));
+                state.cmds.extend(self.state_requests.iter().rev().take(4).map(answer));
             }
-            Flaw::DancesOnDemand => {
+            Flaw::AcceptsUnknownInstructions => {
                 for cmd in &mut state.cmds {
                     if !self.starts.contains_key(&cmd.id) && cmd.res == CommandResult::RejectedUnsupported {
                         cmd.res = CommandResult::Done;
                     }
                 }
             }
-            Flaw::RevStands => state.rev = 1,
-            Flaw::OddProgress => {
+            Flaw::ConstantRev => state.rev = 1,
+            Flaw::UnroundedProgress => {
                 for line in &mut state.tasks {
                     line.pct = line.pct.map(|pct| if pct == 0 || pct == 100 { pct } else { pct + 1 });
                 }
             }
-            Flaw::GoesBack => self.go_back(state),
-            Flaw::NamesNoPizza => state.holds.iter_mut().for_each(|hold| hold.pizza = None),
-            Flaw::RemembersItsPizza if self.booted_full => {
+            Flaw::TasksMoveBackward => self.report_as_running_again(state),
+            Flaw::OmitsPizzaId => state.holds.iter_mut().for_each(|hold| hold.pizza = None),
+            Flaw::RemembersPizzaAfterReboot if self.booted_full => {
                 state.holds.iter_mut().for_each(|hold| hold.pizza = Some("pizza-1".parse().unwrap()));
             }
-            Flaw::NeverOverdue => state.errors.retain(|fault| fault.code != "OVERDUE"),
-            Flaw::ForgetsThatItWasFull if self.booted_full => state.errors.retain(|fault| fault.code != "OVERDUE"),
+            Flaw::NeverReportsOverdue => state.errors.retain(|fault| fault.code != "OVERDUE"),
+            Flaw::NotOverdueAfterReboot if self.booted_full => state.errors.retain(|fault| fault.code != "OVERDUE"),
             _ => {}
         }
     }
 
-    /// Has another word for what became of a task's start.
-    fn reword(&self, state: &mut State, from: CommandResult, to: CommandResult) {
+    /// Replaces one result of `task.start` instructions with another.
+    fn replace_result(&self, state: &mut State, from: CommandResult, to: CommandResult) {
         let is_meant = |cmd: &&mut InstructionResult| cmd.res == from && self.starts.contains_key(&cmd.id);
         state.cmds.iter_mut().filter(is_meant).for_each(|cmd| cmd.res = to);
     }
 
-    /// Shows a task that is over as running once more, in the first state after the one that said so.
-    fn go_back(&mut self, state: &mut State) {
+    /// Reports a task as running again, one revision after its end was first reported.
+    fn report_as_running_again(&mut self, state: &mut State) {
         for line in state.tasks.iter_mut().filter(|line| line.st.is_over()) {
-            let told = *self.told_over.entry(line.attempt.clone()).or_insert(state.rev);
+            let told = *self.ended_at_rev.entry(line.attempt.clone()).or_insert(state.rev);
             if state.rev == told + 1 {
                 (line.st, state.cond) = (TaskState::Running, Condition::Execute);
             }

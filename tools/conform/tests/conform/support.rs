@@ -1,16 +1,16 @@
-//! A conform run over a broker of the test's own.
+//! Checks devices that use the test's own broker.
 
 use brigade_conform::{Error, Finding, Hands, Options, Report, Verdict, run};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{DeviceId, Id};
 
-/// Drives a device through all its rules.
+/// Checks a device against all rules.
 pub async fn judge(broker: &str, kitchen: &str, device: &str, hands: Hands) -> Report {
     let judged = try_to_judge(broker, kitchen, device, hands, &[]).await;
     judged.unwrap_or_else(|error| panic!("{device} of {kitchen}: {error}"))
 }
 
-/// Drives a device through these rules; all, without any.
+/// Checks a device against the given rules, or against all rules if the list is empty.
 pub async fn try_to_judge(
     broker: &str,
     kitchen: &str,
@@ -30,13 +30,13 @@ pub async fn try_to_judge(
     run(options, hands, |_: &Finding| {}).await
 }
 
-/// What went wrong, for a test's failure.
+/// Returns the findings for failed rules as text.
 pub fn failures(report: &Report) -> String {
     let is_failed = |finding: &&Finding| matches!(finding.verdict, Verdict::Failed { .. });
     report.findings.iter().filter(is_failed).map(Finding::lines).collect()
 }
 
-/// Why rules were not tried.
+/// Returns the findings for skipped rules as text, including the reasons.
 pub fn reasons(report: &Report) -> String {
     let is_skipped = |finding: &&Finding| matches!(finding.verdict, Verdict::Skipped { .. });
     report.findings.iter().filter(is_skipped).map(Finding::lines).collect()

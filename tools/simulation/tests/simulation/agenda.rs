@@ -1,4 +1,4 @@
-//! What will happen, and when: events by virtual time, and within a moment in the order in which they were put down.
+//! The queue of future events, ordered by virtual time. Events with the same time are handled in the order in which they were added.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -7,63 +7,63 @@ use std::rc::Rc;
 use brigade_kitchen::{Epoch, Millis};
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 
-use crate::bus::Letter;
+use crate::bus::Packet;
 use crate::storm::Fault;
 
-/// Something that happens at a moment of virtual time. Nodes, devices and brokers are named by position.
+/// An event at a point in virtual time. Nodes, devices and brokers are identified by their index.
 #[derive(Debug)]
 pub enum Event {
-    /// A letter reaches a broker, if that life of it still runs.
-    AtBroker { broker: usize, life: u32, letter: Rc<Letter> },
-    /// A letter reaches a controller.
-    ToNode { node: usize, broker: usize, connection: u64, letter: Rc<Letter>, retained: bool },
-    /// A letter reaches a device.
-    ToDevice { device: usize, connection: u64, letter: Rc<Letter>, retained: bool },
+    /// A message reaches a broker. It is dropped if the broker has restarted in the meantime.
+    AtBroker { broker: usize, process: u32, packet: Rc<Packet> },
+    /// A message reaches a controller.
+    ToNode { node: usize, broker: usize, connection: u64, packet: Rc<Packet>, retained: bool },
+    /// A message reaches a device.
+    ToDevice { device: usize, connection: u64, packet: Rc<Packet>, retained: bool },
     /// A controller tries to connect to a broker.
-    NodeConnects { node: usize, life: u32, broker: usize },
-    /// A controller's connection is found dead.
+    NodeConnects { node: usize, process: u32, broker: usize },
+    /// A controller detects that a connection is dead.
     NodeLinkDies { node: usize, broker: usize, connection: u64 },
-    /// A device tries to connect to its present broker.
+    /// A device tries to connect to its current broker.
     DeviceConnects { device: usize, token: u64 },
-    /// A broker notices that a device's connection is gone, and says its will.
-    Will { broker: usize, life: u32, letter: Rc<Letter> },
-    /// A device looks at its machine and lets time pass.
+    /// A broker detects that a device's connection is gone, and publishes the device's will.
+    Will { broker: usize, process: u32, packet: Rc<Packet> },
+    /// A device polls its machine and advances its session.
     DeviceWakes { device: usize, token: u64 },
-    /// A tenure looks around.
-    Tick { node: usize, life: u32, tenure: u64 },
-    /// A tenure asks the main backend.
-    AskBackend { node: usize, life: u32, tenure: u64 },
-    /// What it asks arrives there.
+    /// The node in charge performs its periodic work.
+    Tick { node: usize, process: u32, tenure: u64 },
+    /// The node in charge sends a request to the backend.
+    AskBackend { node: usize, process: u32, tenure: u64 },
+    /// The request reaches the backend.
     AtBackend { node: usize, epoch: Epoch, request: Box<ExchangeRequest> },
-    /// The answer arrives.
+    /// The backend's answer reaches the node.
     BackendAnswers { node: usize, epoch: Epoch, answer: Box<ExchangeAnswer> },
-    /// The backend looks whose lease is over.
-    BackendLooks,
-    /// A deadline of the state may be due.
-    Deadline { node: usize, life: u32, token: u64 },
-    /// A replica applies what is committed.
-    Apply { node: usize, life: u32 },
+    /// The backend performs its periodic work.
+    BackendTick,
+    /// The node in charge checks whether a deadline has passed.
+    Deadline { node: usize, process: u32, token: u64 },
+    /// A replica applies committed entries.
+    Apply { node: usize, process: u32 },
     /// A majority has stored a proposal.
     Commit { proposal: u64 },
-    /// Who proposed waits no longer.
+    /// A proposer stops waiting for the reply.
     GiveUp { proposal: u64 },
-    /// The replicas look at each other.
+    /// The replicas check whether there is a healthy leader.
     RaftWatch,
-    /// The client does something.
+    /// The client places or cancels an order.
     Client,
-    /// The client asks again.
+    /// The client repeats an order request.
     Retry { order: usize },
-    /// The person in the kitchen looks at the questions.
+    /// The cook answers a question.
     Cook,
-    /// The operator interferes.
+    /// The operator changes something in the kitchen.
     Operator,
-    /// Something breaks.
-    Breaks,
-    /// For so long no controller hears another one.
+    /// A random fault is injected.
+    InjectFault,
+    /// The controllers can't communicate with each other for the given time.
     Outage(Millis),
-    /// Something is mended.
-    Mended(Fault),
-    /// Everything is mended.
+    /// A fault is repaired.
+    Repaired(Fault),
+    /// All faults are repaired.
     Heal,
 }
 
@@ -93,21 +93,21 @@ impl Ord for Entry {
     }
 }
 
-/// Events to come.
+/// Queue of future events.
 #[derive(Default)]
 pub struct Agenda {
     entries: BinaryHeap<Reverse<Entry>>,
-    put_down: u64,
+    added: u64,
 }
 
 impl Agenda {
-    /// Puts an event down.
+    /// Adds an event.
     pub fn at(&mut self, at: Millis, event: Event) {
-        self.put_down += 1;
-        self.entries.push(Reverse(Entry { at, order: self.put_down, event }));
+        self.added += 1;
+        self.entries.push(Reverse(Entry { at, order: self.added, event }));
     }
 
-    /// The next event.
+    /// Removes and returns the next event.
     pub fn next(&mut self) -> Option<(Millis, Event)> {
         self.entries.pop().map(|Reverse(entry)| (entry.at, entry.event))
     }

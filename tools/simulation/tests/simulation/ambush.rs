@@ -1,7 +1,7 @@
-//! Faults that wait for their moment: what a device does, or is about to do, decides when and whom they meet.
+//! Faults that are triggered by a particular event.
 //!
-//! A fault that comes at any time meets the few milliseconds that matter once in thousands of seeds. Each of these is laid for
-//! something that a proof rests on, and springs as soon as somebody comes by.
+//! A fault at a random time hits the few critical milliseconds only once in thousands of seeds. Therefore, each ambush targets an event
+//! that a proof relies on, and causes a fault the next time this event occurs.
 
 use std::rc::Rc;
 
@@ -9,54 +9,56 @@ use brigade_kitchen::DeviceId;
 use brigade_protocol::{Action, Message, TaskStart};
 
 use crate::agenda::Event;
-use crate::bus::Letter;
+use crate::bus::Packet;
 use crate::run::Simulation;
 use crate::storm::Fault;
 
-/// What is waited for.
+/// Event that triggers the fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ambush {
-    /// A device starts something: it loses its connection or its power, and may hang until its watchdog ends it.
+    /// A device starts a task. It is disconnected, and may also lose power, or hang until its watchdog ends the task.
     Start,
-    /// The same, for what takes a pizza from one place to another, or away.
+    /// Like `Start`, but only for tasks that move or discard a pizza.
     Transfer,
-    /// A device is given work: nobody hears it any more, though it hears, until it is judged lost.
+    /// A device receives a task. From then on, its outgoing messages are lost until the kitchen declares the device lost. It still
+    /// receives messages.
     Instruction,
-    /// A device tells how its work stands: the same comes a second time, when it stands otherwise.
+    /// A device reports its tasks. The same report arrives again later, when it is outdated.
     Report,
-    /// This device is judged lost: it is heard again while that verdict is on its way through the log.
+    /// A node is about to record that this device is lost. The device's messages arrive again while that decision is being committed.
     Verdict(usize),
 }
 
-/// How long disks are slow where a verdict is waited for, in milliseconds: some heartbeats come in meanwhile.
+/// Time for which disks are slow while the loss of a device is being committed, in milliseconds. It is long enough for some heartbeats to
+/// arrive.
 const SLOW_MS: u64 = 500;
 
 impl Simulation {
-    /// Lays an ambush in place of the last one.
-    pub fn lay_ambush(&mut self) {
+    /// Sets a random ambush, which replaces the previous one.
+    pub fn set_ambush(&mut self) {
         let kinds = [Ambush::Start, Ambush::Transfer, Ambush::Instruction, Ambush::Report];
         self.ambush = Some(kinds[self.chance.below(kinds.len())]);
-        self.trace.note(|| format!("!! {:?} is waited for", self.ambush));
+        self.trace.note(|| format!("!! fault set for {:?}", self.ambush));
     }
 
-    fn springs(&mut self, what: &str) {
-        self.trace.note(|| format!("!! {:?} has come", self.ambush));
+    fn trigger_ambush(&mut self, what: &str) {
+        self.trace.note(|| format!("!! fault triggered by {:?}", self.ambush));
         self.seen.count(what);
         self.ambush = None;
     }
 
-    /// A device starts something.
+    /// Injects a fault if an ambush targets the start of this task.
     pub fn ambush_start(&mut self, device: usize, task: &TaskStart) {
         let is_transfer = matches!(task.act.known(), Some(Action::Load | Action::Unload | Action::Discard));
         match self.ambush {
-            Some(Ambush::Start) => self.springs("ambushes at a start"),
-            Some(Ambush::Transfer) if is_transfer => self.springs("ambushes at a transfer"),
+            Some(Ambush::Start) => self.trigger_ambush("faults at the start of a task"),
+            Some(Ambush::Transfer) if is_transfer => self.trigger_ambush("faults at the start of a pizza transfer"),
             Some(Ambush::Transfer | Ambush::Instruction | Ambush::Report | Ambush::Verdict(_)) | None => return,
         }
         match self.chance.below(5) {
             0 => {
                 self.lose_power(device);
-                self.mend_later(Fault::NoPower(device), 2_000, 40_000);
+                self.repair_later(Fault::NoPower(device), 2_000, 40_000);
             }
             1 | 2 => self.hang(device),
             _ => {}
@@ -64,34 +66,34 @@ impl Simulation {
         self.cut_off(device, 2_000, 40_000);
     }
 
-    /// A node sends work to a device.
+    /// Injects a fault if an ambush targets instructions.
     pub fn ambush_instruction(&mut self, id: &DeviceId) {
         let device = self.devices.iter().position(|d| d.id == *id);
         let Some(device) = device.filter(|_| self.ambush == Some(Ambush::Instruction)) else { return };
-        self.springs("ambushes at an instruction");
+        self.trigger_ambush("faults after an instruction");
         self.devices[device].is_mute = true;
-        self.mend_later(Fault::Mute(device), 10_000, 30_000);
+        self.repair_later(Fault::Mute(device), 10_000, 30_000);
         self.ambush = Some(Ambush::Verdict(device));
     }
 
-    /// A device says something to a broker.
-    pub fn ambush_report(&mut self, broker: usize, message: &Message, letter: &Rc<Letter>) {
+    /// Injects a fault if an ambush targets reports and this message is a report.
+    pub fn ambush_report(&mut self, broker: usize, message: &Message, packet: &Rc<Packet>) {
         let is_at_work = matches!(message, Message::State(state) if !state.tasks.is_empty());
         if is_at_work && self.ambush == Some(Ambush::Report) {
-            self.springs("ambushes at a report");
-            let (at, life) = (self.now + self.chance.between(200, 20_000), self.brokers[broker].life);
-            self.agenda.at(at, Event::AtBroker { broker, life, letter: letter.clone() });
+            self.trigger_ambush("reports repeated when outdated");
+            let (at, process) = (self.now + self.chance.between(200, 20_000), self.brokers[broker].process);
+            self.agenda.at(at, Event::AtBroker { broker, process, packet: packet.clone() });
         }
     }
 
-    /// A node proposes that a device is lost.
+    /// Injects a fault if an ambush targets the decision that this device is lost.
     pub fn ambush_verdict(&mut self, id: &DeviceId) {
         let Some(Ambush::Verdict(device)) = self.ambush else { return };
         if self.devices[device].id != *id {
             return;
         }
-        self.springs("ambushes at a verdict");
+        self.trigger_ambush("faults while a device is being declared lost");
         self.raft.slow_until = self.now + SLOW_MS;
-        self.mended(Fault::Mute(device));
+        self.repair(Fault::Mute(device));
     }
 }

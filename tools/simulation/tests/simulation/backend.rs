@@ -1,7 +1,7 @@
-//! The main backend with its database in memory, by the program's own deciders: `Standing::decide`, `Watch` and `choose_kitchen`.
+//! The main backend, with its database in memory. It uses the real decision code: `Standing::decide`, `Watch` and `choose_kitchen`.
 //!
-//! There is another kitchen, which always works: what it says it begins is cooked, and must never have been begun here, nor be from then on. `fleet` has
-//! the link to the kitchen that is simulated.
+//! There is also a second kitchen, which never fails. If it starts an order, the simulated kitchen must never start the same order, either
+//! before or after that. `fleet` contains the connection to the simulated kitchen.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,23 +16,23 @@ use brigade_protocol::exchange::{
 
 use crate::clock::Clock;
 
-/// The assignment lease, and by how much each side is on the safe one.
+/// Duration of the assignment lease, and the safety margin on each side.
 pub const LEASE_MS: Millis = 60_000;
 pub const MARGIN_MS: Millis = 5_000;
-/// Without a word for so long it gets no new orders.
+/// Time without a message after which a kitchen gets no new orders.
 const UNREACHABLE_MS: Millis = 25_000;
 
-/// An order, as the database has it.
+/// An order in the database.
 pub struct Row {
     pub items: Vec<Id>,
     pub standing: Standing,
 }
 
-/// The backend: its database, and what one instance of it remembers.
+/// The backend: its database, and the memory of one running instance.
 pub struct Backend {
     pub orders: BTreeMap<Id, Row>,
-    /// Orders that the other kitchen has begun.
-    pub cooked_there: BTreeSet<Id>,
+    /// Orders that the second kitchen has started.
+    pub started_elsewhere: BTreeSet<Id>,
     pub clock: Clock,
     cursor: u64,
     pub beat: u64,
@@ -43,18 +43,18 @@ pub struct Backend {
 }
 
 pub fn here() -> Id {
-    "here".parse().expect("an id")
+    "here".parse().expect("a valid ID")
 }
 
 pub fn there() -> Id {
-    "there".parse().expect("an id")
+    "there".parse().expect("a valid ID")
 }
 
 impl Backend {
     pub fn new(clock: Clock) -> Self {
         Self {
             orders: BTreeMap::new(),
-            cooked_there: BTreeSet::new(),
+            started_elsewhere: BTreeSet::new(),
             clock,
             cursor: 0,
             beat: 0,
@@ -65,7 +65,7 @@ impl Backend {
         }
     }
 
-    /// True if the input changed how an order stands.
+    /// Applies an input to an order. Returns true if the order changed.
     pub fn decide(&mut self, order: &Id, input: &Input) -> bool {
         let Some(row) = self.orders.get_mut(order) else { return false };
         match row.standing.decide(input) {
@@ -75,18 +75,18 @@ impl Backend {
         true
     }
 
-    /// Takes in what the kitchen tells, in order and without gap.
+    /// Applies the outcomes that the kitchen has sent. Fails if there is a gap in their numbers.
     fn absorb(&mut self, request: &ExchangeRequest) -> Result<(), String> {
         let known = self.cursor;
         for outcome in request.outcomes.iter().filter(|o| o.number > known) {
             if outcome.number != self.cursor + 1 {
-                return Err(format!("outcome {} came after {}: a gap", outcome.number, self.cursor));
+                return Err(format!("outcome {} came after {}: some are missing", outcome.number, self.cursor));
             }
             self.cursor = outcome.number;
             if let News::Order { order, assignment, status, .. } = &outcome.news {
                 let began = matches!(status, Progress::InProgress | Progress::Ready | Progress::Collected);
-                if began && self.cooked_there.contains(order) {
-                    return Err(format!("{order} is cooked elsewhere, and {} here", status.as_str()));
+                if began && self.started_elsewhere.contains(order) {
+                    return Err(format!("{order} was started in the other kitchen, but is {} here", status.as_str()));
                 }
                 self.decide(order, &Input::News(here(), *assignment, *status));
             }
@@ -96,7 +96,7 @@ impl Backend {
     }
 
     pub fn answer(&mut self, request: &ExchangeRequest, now: Millis) -> Result<ExchangeAnswer, String> {
-        // First the beat: from here on no lease is over that this answer may renew.
+        // Record the contact first. Otherwise, a lease that is renewed by this answer could be considered expired.
         self.beat += 1;
         self.heard_at = self.clock.at(now);
         self.absorb(request)?;
@@ -134,7 +134,7 @@ impl Backend {
         })
     }
 
-    /// The kitchen for an order, by the real rule: this one by its report, the other one always with a quote of a quarter of an hour.
+    /// Chooses the kitchen for an order with the real routing code. The other kitchen always quotes 15 minutes.
     pub fn choose(&self, items: &[Id], returned_by: Option<&Id>, now: Millis) -> Option<Id> {
         let quote = QuoteMs { p50_ms: 800_000, p95_ms: 900_000 };
         let quotes = items.iter().map(|item| (item.clone(), quote)).collect();

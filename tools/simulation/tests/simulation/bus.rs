@@ -1,6 +1,6 @@
-//! Brokers and wires: letters are lost, doubled, delayed and reordered; brokers die and forget.
+//! Brokers and the network. Messages can be lost, duplicated, delayed and reordered. Brokers can crash and lose their retained messages.
 //!
-//! A letter travels twice: to the broker, and from there to each subscriber on the connection that stood when it was sent on.
+//! A message travels in two steps: to the broker, and from there to each subscriber that is connected when the broker forwards it.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -11,149 +11,148 @@ use brigade_protocol::{Leaf, Payload, Topic, encode};
 use crate::agenda::Event;
 use crate::run::Simulation;
 
-/// One message on its way.
+/// A message in transit.
 #[derive(Debug)]
-pub struct Letter {
+pub struct Packet {
     pub topic: Topic,
     pub bytes: Vec<u8>,
 }
 
-impl Letter {
-    /// A letter that says this.
+impl Packet {
+    /// Creates a message with the given payload.
     pub fn of<P: Payload>(topic: Topic, payload: &P) -> Rc<Self> {
         Rc::new(Self { topic, bytes: encode(payload) })
     }
 }
 
-/// Who sends.
+/// A client of the brokers: the sender of a message, or the receiver of retained messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sender {
     Node(usize),
     Device(usize),
 }
 
-/// One broker.
 #[derive(Default)]
 pub struct Broker {
     pub is_down: bool,
-    pub life: u32,
-    retained: BTreeMap<Topic, Rc<Letter>>,
+    pub process: u32,
+    retained: BTreeMap<Topic, Rc<Packet>>,
 }
 
-/// How bad the wires are at the moment.
+/// Current faults of the network.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Weather {
-    /// Lost letters in ten thousand.
+pub struct NetworkFaults {
+    /// Lost messages per ten thousand.
     pub lost: u64,
-    /// Doubled letters in ten thousand.
+    /// Duplicated messages per ten thousand.
     pub doubled: u64,
-    /// Letters that lie somewhere, in ten thousand.
+    /// Delayed messages per ten thousand.
     pub delayed: u64,
-    /// … for so long at the most.
+    /// Maximum delay, in milliseconds.
     pub delay_ms_max: Millis,
 }
 
 impl Simulation {
-    /// Sends a letter to a broker.
-    pub fn send(&mut self, from: Sender, broker: usize, letter: Rc<Letter>) {
+    /// Sends a message to a broker.
+    pub fn send(&mut self, from: Sender, broker: usize, packet: Rc<Packet>) {
         let reaches = match from {
             Sender::Node(node) => !self.nodes[node].cut_brokers[broker],
             Sender::Device(device) => !self.devices[device].is_cut && !self.devices[device].is_mute,
         };
-        if !reaches || self.brokers[broker].is_down || self.chance.happens(self.weather.lost) {
+        if !reaches || self.brokers[broker].is_down || self.chance.happens(self.network_faults.lost) {
             return;
         }
-        let life = self.brokers[broker].life;
+        let process = self.brokers[broker].process;
         for _ in 0..self.copies() {
             let at = self.now + self.delay_ms();
-            self.agenda.at(at, Event::AtBroker { broker, life, letter: letter.clone() });
+            self.agenda.at(at, Event::AtBroker { broker, process, packet: packet.clone() });
         }
     }
 
     fn copies(&mut self) -> u32 {
-        if self.chance.happens(self.weather.doubled) { 2 } else { 1 }
+        if self.chance.happens(self.network_faults.doubled) { 2 } else { 1 }
     }
 
     fn delay_ms(&mut self) -> Millis {
         let usual = self.chance.between(0, 2);
-        let lies = self.chance.happens(self.weather.delayed);
-        if lies { usual + self.chance.between(0, self.weather.delay_ms_max) } else { usual }
+        let is_delayed = self.chance.happens(self.network_faults.delayed);
+        if is_delayed { usual + self.chance.between(0, self.network_faults.delay_ms_max) } else { usual }
     }
 
-    /// A letter is at a broker: it is kept where that is asked for, and sent on to who is connected.
-    pub fn at_broker(&mut self, broker: usize, life: u32, letter: Rc<Letter>) {
-        if self.brokers[broker].is_down || self.brokers[broker].life != life {
+    /// Handles a message at a broker: retains it if its topic requires that, and forwards it to the subscribers.
+    pub fn at_broker(&mut self, broker: usize, process: u32, packet: Rc<Packet>) {
+        if self.brokers[broker].is_down || self.brokers[broker].process != process {
             return;
         }
-        if letter.topic.leaf().retain() {
-            self.brokers[broker].retained.insert(letter.topic.clone(), letter.clone());
+        if packet.topic.leaf().retain() {
+            self.brokers[broker].retained.insert(packet.topic.clone(), packet.clone());
         }
-        match letter.topic.clone() {
-            Topic::Device(_, leaf) if Leaf::FROM_DEVICE.contains(&leaf) => self.on_to_nodes(broker, &letter),
+        match packet.topic.clone() {
+            Topic::Device(_, leaf) if Leaf::FROM_DEVICE.contains(&leaf) => self.forward_to_nodes(broker, &packet),
             Topic::Device(id, _) => {
                 let of_name = |device: &usize| self.devices[*device].id == id;
                 let named: Vec<usize> = (0..self.devices.len()).filter(of_name).collect();
-                named.into_iter().for_each(|device| self.on_to_device(broker, device, &letter, false));
+                named.into_iter().for_each(|device| self.forward_to_device(broker, device, &packet, false));
             }
-            Topic::All => self.on_to_devices(broker, &letter),
+            Topic::All => self.forward_to_devices(broker, &packet),
             Topic::Leader => {
-                self.on_to_devices(broker, &letter);
-                self.on_to_nodes(broker, &letter);
+                self.forward_to_devices(broker, &packet);
+                self.forward_to_nodes(broker, &packet);
             }
         }
     }
 
-    fn on_to_nodes(&mut self, broker: usize, letter: &Rc<Letter>) {
+    fn forward_to_nodes(&mut self, broker: usize, packet: &Rc<Packet>) {
         for node in 0..self.nodes.len() {
-            self.on_to_node(broker, node, letter, false);
+            self.forward_to_node(broker, node, packet, false);
         }
     }
 
-    fn on_to_devices(&mut self, broker: usize, letter: &Rc<Letter>) {
+    fn forward_to_devices(&mut self, broker: usize, packet: &Rc<Packet>) {
         for device in 0..self.devices.len() {
-            self.on_to_device(broker, device, letter, false);
+            self.forward_to_device(broker, device, packet, false);
         }
     }
 
-    fn on_to_node(&mut self, broker: usize, node: usize, letter: &Rc<Letter>, retained: bool) {
+    fn forward_to_node(&mut self, broker: usize, node: usize, packet: &Rc<Packet>, retained: bool) {
         let Some(connection) = self.nodes[node].connections[broker] else { return };
-        if self.nodes[node].cut_brokers[broker] || self.chance.happens(self.weather.lost) {
+        if self.nodes[node].cut_brokers[broker] || self.chance.happens(self.network_faults.lost) {
             return;
         }
         for _ in 0..self.copies() {
-            let (at, letter) = (self.now + self.delay_ms(), letter.clone());
-            self.agenda.at(at, Event::ToNode { node, broker, connection, letter, retained });
+            let (at, packet) = (self.now + self.delay_ms(), packet.clone());
+            self.agenda.at(at, Event::ToNode { node, broker, connection, packet, retained });
         }
     }
 
-    fn on_to_device(&mut self, broker: usize, device: usize, letter: &Rc<Letter>, retained: bool) {
+    fn forward_to_device(&mut self, broker: usize, device: usize, packet: &Rc<Packet>, retained: bool) {
         let Some(connection) = self.devices[device].connection_to(broker) else { return };
-        if self.devices[device].is_cut || self.chance.happens(self.weather.lost) {
+        if self.devices[device].is_cut || self.chance.happens(self.network_faults.lost) {
             return;
         }
         for _ in 0..self.copies() {
-            let (at, letter) = (self.now + self.delay_ms(), letter.clone());
-            self.agenda.at(at, Event::ToDevice { device, connection, letter, retained });
+            let (at, packet) = (self.now + self.delay_ms(), packet.clone());
+            self.agenda.at(at, Event::ToDevice { device, connection, packet, retained });
         }
     }
 
-    /// Who just subscribed gets what the broker has kept.
-    pub fn give_retained(&mut self, broker: usize, to: Sender) {
-        let kept: Vec<Rc<Letter>> = self.brokers[broker].retained.values().cloned().collect();
-        for letter in kept {
-            let from_device = Leaf::FROM_DEVICE.contains(&letter.topic.leaf());
+    /// Sends the retained messages to a new subscriber.
+    pub fn send_retained(&mut self, broker: usize, to: Sender) {
+        let kept: Vec<Rc<Packet>> = self.brokers[broker].retained.values().cloned().collect();
+        for packet in kept {
+            let from_device = Leaf::FROM_DEVICE.contains(&packet.topic.leaf());
             match to {
-                Sender::Node(node) => self.on_to_node(broker, node, &letter, true),
-                Sender::Device(device) if !from_device => self.on_to_device(broker, device, &letter, true),
+                Sender::Node(node) => self.forward_to_node(broker, node, &packet, true),
+                Sender::Device(device) if !from_device => self.forward_to_device(broker, device, &packet, true),
                 Sender::Device(_) => {}
             }
         }
     }
 
-    /// A broker dies; what it had in memory is gone.
+    /// Kills a broker. Its retained messages are lost.
     pub fn kill_broker(&mut self, broker: usize) {
         self.brokers[broker].is_down = true;
-        self.brokers[broker].life += 1;
+        self.brokers[broker].process += 1;
         self.brokers[broker].retained.clear();
         for node in 0..self.nodes.len() {
             if let Some(connection) = self.nodes[node].connections[broker] {
@@ -162,7 +161,7 @@ impl Simulation {
         }
         for device in 0..self.devices.len() {
             if self.devices[device].connection_to(broker).is_some() {
-                self.device_goes_on(device);
+                self.reconnect_to_next_broker(device);
             }
         }
     }

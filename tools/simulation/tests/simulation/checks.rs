@@ -1,4 +1,4 @@
-//! What must never happen, judged by what physically happened and by what devices heard: nothing here asks the kitchen for its opinion.
+//! Checks for events that must never happen. They rely on physical facts and on messages to devices, not on the kitchen's own state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -13,44 +13,44 @@ use brigade_protocol::{Attempt, Cmd, Leader, Leaf, Lease, Message, Op, TaskStart
 use crate::proofs::Proofs;
 use crate::run::Simulation;
 
-/// What a device has heard, as its wire saw it.
+/// Messages that a device has received, as recorded outside the device.
 #[derive(Default)]
 struct Heard {
     epoch: Epoch,
-    /// When heartbeats were sent, by number, on the device's clock.
+    /// Time at which each heartbeat was sent, according to the device's clock. The key is the number of the heartbeat.
     sent: BTreeMap<u64, Millis>,
     leases: Vec<(Lease, Millis)>,
     asked: BTreeMap<Attempt, Vec<InstructionId>>,
 }
 
-/// What has been seen so far.
+/// Observations so far.
 #[derive(Default)]
 pub struct Checks {
-    /// What each entry did, as the first replica that applied it did it.
+    /// Digest of each entry's effects, from the first replica that applied it.
     pub digests: Vec<u64>,
-    /// By the place of the device in the line: two may have one id.
-    heard: BTreeMap<usize, Heard>,
+    /// Messages received by each device. The key is the device's index, because two devices may have the same ID.
+    received: BTreeMap<usize, Heard>,
     twins: BTreeSet<String>,
     started: BTreeSet<(String, u32)>,
     running: BTreeMap<String, (String, u32)>,
     proofs: Proofs,
     packed: BTreeMap<String, u32>,
-    /// Pizzas that no guest may get, by the devices' own record, and why.
+    /// Pizzas that must not be served, with the reason recorded by the devices.
     pub spoiled: BTreeMap<String, String>,
     asked_to_remove: BTreeSet<String>,
     accepted: BTreeSet<String>,
     epoch: Epoch,
-    /// The log index from which on doubt counts against the food. Orders from before may still be judged by older rules.
+    /// Log index from which the rules version `SAFE_FOOD` applies. Earlier orders may have been handled under an older version.
     safe_since: Option<u64>,
-    /// Discarded by the log: nobody eats it any more.
+    /// Pizzas that have been discarded according to the log, so they won't be served.
     discarded: BTreeSet<String>,
-    /// Pizzas that were made again.
+    /// Number of pizzas that were remade.
     pub remade: u32,
-    /// Pizzas that burnt while somebody still wanted them.
+    /// Number of pizzas that burnt before the log recorded that they had been discarded.
     pub burnt: u32,
 }
 
-/// A digest of all that an entry did, and of the row that every entry changes.
+/// Returns a digest of all effects of an entry, and of the row that every entry changes.
 pub fn digest(applied: &Applied, first: &Row) -> u64 {
     let mut hasher = DefaultHasher::new();
     for row in [first].into_iter().chain(&applied.rows).chain(&applied.archive) {
@@ -62,73 +62,78 @@ pub fn digest(applied: &Applied, first: &Row) -> u64 {
 }
 
 impl Checks {
-    /// A device sends something.
-    pub fn device_says(&mut self, device: usize, shown: Millis, message: &Message) {
+    /// Records a message that a device sends.
+    pub fn device_sends(&mut self, device: usize, shown: Millis, message: &Message) {
         if let Message::Heartbeat(beat) = message {
-            let heard = self.heard.entry(device).or_default();
-            heard.sent.insert(beat.seq, shown);
-            if heard.sent.len() > 128 {
-                heard.sent.pop_first();
+            let received = self.received.entry(device).or_default();
+            received.sent.insert(beat.seq, shown);
+            if received.sent.len() > 128 {
+                received.sent.pop_first();
             }
         }
     }
 
-    /// A device hears something.
-    pub fn device_hears(&mut self, device: usize, shown: Millis, leaf: Leaf, retained: bool, bytes: &[u8]) {
-        let heard = self.heard.entry(device).or_default();
+    /// Records a message that a device receives.
+    pub fn device_receives(&mut self, device: usize, shown: Millis, leaf: Leaf, retained: bool, bytes: &[u8]) {
+        let received = self.received.entry(device).or_default();
         match leaf {
             Leaf::Leader => {
                 let epoch = decode::<Leader>(bytes).map_or(Epoch(0), |l| l.epoch);
-                heard.epoch = heard.epoch.max(epoch);
+                received.epoch = received.epoch.max(epoch);
             }
             Leaf::Lease if !retained => {
                 let Ok(lease) = decode::<Lease>(bytes) else { return };
-                heard.epoch = heard.epoch.max(lease.epoch);
-                heard.leases.retain(|(l, at)| at + l.l_ms + 20_000 > shown);
-                if let Some(at) = heard.sent.get(&lease.seq) {
-                    heard.leases.push((lease, *at));
+                received.epoch = received.epoch.max(lease.epoch);
+                received.leases.retain(|(l, at)| at + l.l_ms + 20_000 > shown);
+                if let Some(at) = received.sent.get(&lease.seq) {
+                    received.leases.push((lease, *at));
                 }
             }
             Leaf::Cmd if !retained => {
                 let Ok(cmd) = decode::<Cmd>(bytes) else { return };
-                heard.epoch = heard.epoch.max(cmd.epoch);
+                received.epoch = received.epoch.max(cmd.epoch);
                 if let Op::TaskStart(task) = &cmd.op {
-                    heard.asked.entry(task.attempt.clone()).or_default().push(cmd.id);
+                    received.asked.entry(task.attempt.clone()).or_default().push(cmd.id);
                 }
             }
             _ => {}
         }
     }
 
-    /// Its memory is gone, and nothing moves.
+    /// Records that a device has lost power: its memory is lost, and its tasks have stopped.
     pub fn device_died(&mut self, device: usize, id: &DeviceId) {
-        self.heard.remove(&device);
+        self.received.remove(&device);
         self.running.retain(|_, (at, _)| at != id.as_str());
     }
 
-    /// Invariant 5: a start needs a lease of the highest epoch seen that names it and has not run out.
+    /// Invariant 5: a task may start only if it is listed in an unexpired lease from the highest epoch that the device has seen.
     pub fn may_start(&self, device: usize, shown: Millis, task: &TaskStart, orphan_ms: Millis) -> Result<(), String> {
-        let Some(heard) = self.heard.get(&device) else { return Err("it has heard nothing".to_owned()) };
+        let Some(received) = self.received.get(&device) else { return Err("the device received nothing".to_owned()) };
         let grace_ms = if task.after.is_some() { orphan_ms } else { 0 };
-        let asked = heard.asked.get(&task.attempt).ok_or("nobody asked for it")?;
-        let names = |(lease, sent_at): &&(Lease, Millis)| {
-            lease.epoch == heard.epoch
+        let asked = received.asked.get(&task.attempt).ok_or("no instruction requested it")?;
+        let lists = |(lease, sent_at): &&(Lease, Millis)| {
+            lease.epoch == received.epoch
                 && shown < sent_at + lease.l_ms + grace_ms
                 && lease.open.iter().any(|id| asked.contains(id))
         };
-        match heard.leases.iter().find(names) {
+        match received.leases.iter().find(lists) {
             Some(_) => Ok(()),
-            None => Err(format!("no lease of epoch {} names {asked:?}: {:?}", heard.epoch, heard.leases.last())),
+            None => Err(format!(
+                "no valid lease from epoch {} lists {asked:?}: {:?}",
+                received.epoch,
+                received.leases.last()
+            )),
         }
     }
 
-    /// From here on two devices have this id. What one of them does says nothing about the other, and the kitchen can't know who is meant
-    /// until it has found out: what it holds for over is not judged on them, nor what they do at the same time.
-    pub fn has_twin(&mut self, id: &DeviceId) {
+    /// Records that two devices share this ID from now on. Until a person resolves the conflict, the kitchen can't distinguish the two. It
+    /// may wrongly conclude that an attempt has ended, or run two attempts at the same time. Some checks therefore skip both devices.
+    pub fn add_twin(&mut self, id: &DeviceId) {
         self.twins.insert(id.to_string());
     }
 
-    /// What an entry told, besides: epochs grow, and no order is accepted twice.
+    /// Checks the events of an entry: epochs increase, no order is accepted twice, and no attempt is declared over while it is still
+    /// running.
     pub fn note_events(&mut self, events: &[Event]) -> Result<(), String> {
         for event in events {
             let runs = |(task, att): &(String, u32)| {
@@ -147,7 +152,7 @@ impl Checks {
                     self.remade += u32::from(remade_as.is_some());
                 }
                 Event::InCharge { epoch, .. } if *epoch <= self.epoch => {
-                    return Err(format!("epoch {epoch} follows {}", self.epoch));
+                    return Err(format!("epoch {epoch} is not higher than the previous epoch {}", self.epoch));
                 }
                 Event::InCharge { epoch, .. } => self.epoch = *epoch,
                 Event::RulesRaised { rules } if *rules >= Rules::SAFE_FOOD => {
@@ -162,14 +167,13 @@ impl Checks {
         Ok(())
     }
 
-    /// Invariant 5: what a replaced controller says is refused. `outputs` is all that a device does with what it has just heard.
-    pub fn refused_former(&self, device: usize, name: &DeviceId, outputs: &[Output]) -> Result<(), String> {
-        let highest = self.heard.get(&device).map_or(Epoch(0), |h| h.epoch);
+    /// Invariant 5: instructions from a replaced controller are refused. `outputs` is the device's complete reaction to one message.
+    pub fn check_refusals(&self, device: usize, name: &DeviceId, outputs: &[Output]) -> Result<(), String> {
+        let highest = self.received.get(&device).map_or(Epoch(0), |h| h.epoch);
         let refused: BTreeSet<InstructionId> = outputs.iter().filter_map(refusal_of).collect();
         let obeyed = outputs.iter().find_map(|output| match output {
-            Output::Notice(Notice::Instructed { id, epoch, op, .. }) if *epoch < highest => {
-                (!refused.contains(id)).then(|| format!("{name} obeys {op} {id} of epoch {epoch}, and knew {highest}"))
-            }
+            Output::Notice(Notice::Instructed { id, epoch, op, .. }) if *epoch < highest => (!refused.contains(id))
+                .then(|| format!("{name} obeyed {op} {id} from epoch {epoch}, although it had seen epoch {highest}")),
             _ => None,
         });
         obeyed.map_or(Ok(()), Err)
@@ -189,7 +193,7 @@ impl Checks {
                 }
                 let before = self.running.insert(task.clone(), (device.clone(), att));
                 if let Some((other, before)) = before.filter(|(other, _)| !has_twin && !self.twins.contains(other)) {
-                    return Err(format!("{device} starts {task}#{att} while {other} is at #{before}"));
+                    return Err(format!("{device} started {task}#{att} while {other} was running #{before}"));
                 }
             }
             "finished" | "failed" | "cancelled" => {
@@ -197,7 +201,7 @@ impl Checks {
                     self.running.remove(&task);
                 }
                 if entry.code.as_deref() == Some("BLOCKED") {
-                    return Err(format!("{device} ran into something at {task}#{att}"));
+                    return Err(format!("{device} found its target occupied during {task}#{att}"));
                 }
             }
             "booted" => self.running.retain(|_, (at, _)| at != device),
@@ -231,7 +235,7 @@ fn refusal_of(output: &Output) -> Option<InstructionId> {
 }
 
 impl Simulation {
-    /// Judges what has physically happened since the last look.
+    /// Checks the physical events since the last call.
     pub fn check_record(&mut self) {
         for entry in self.world.record().take() {
             self.trace.note(|| {
@@ -246,9 +250,9 @@ impl Simulation {
         }
     }
 
-    /// What must be so in the very end.
+    /// Checks the final state of a run.
     pub fn judge(&mut self) {
-        let Some(node) = self.in_charge() else { return self.fail("nobody is in charge in the end".to_owned()) };
+        let Some(node) = self.in_charge() else { return self.fail("no node is in charge at the end".to_owned()) };
         for order in 0..self.orders.len() {
             if let Err(why) = self.judge_order(node, order) {
                 self.fail(why);
@@ -258,12 +262,12 @@ impl Simulation {
         for other in 0..self.nodes.len() {
             self.apply_all(other);
             let it = &self.nodes[other];
-            if it.kitchen.rows() != rows || it.shelf != self.nodes[node].shelf {
-                self.fail(format!("replica {} differs from replica {} in the end", other + 1, node + 1));
+            if it.kitchen.rows() != rows || it.archive != self.nodes[node].archive {
+                self.fail(format!("replica {} differs from replica {} at the end", other + 1, node + 1));
             }
         }
-        if self.climate.every_ms == 0 && self.checks.burnt > 0 {
-            self.fail(format!("{} pizzas burnt though nothing failed", self.checks.burnt));
+        if self.fault_plan.every_ms == 0 && self.checks.burnt > 0 {
+            self.fail(format!("{} pizzas burnt although no faults were injected", self.checks.burnt));
         }
     }
 
@@ -271,11 +275,11 @@ impl Simulation {
         let placed = &self.orders[order];
         let id = &placed.new.id;
         let it = &self.nodes[node];
-        let archived = brigade_kitchen::placing::archived_order(&it.shelf, id);
+        let archived = brigade_kitchen::placing::archived_order(&it.archive, id);
         let Some(archived) = archived else {
             return match (placed.acknowledged, it.kitchen.order(id)) {
                 (_, Some(open)) => Err(format!("order {id} never ended: {:?}", open.status)),
-                (true, None) => Err(format!("order {id} was acknowledged and is lost")),
+                (true, None) => Err(format!("order {id} was acknowledged, but is lost")),
                 (false, None) => Ok(()),
             };
         };
@@ -291,24 +295,27 @@ impl Simulation {
         if archived.order.status == OrderStatus::Ready {
             let missing = archived.order.pizzas.iter().map(ToString::to_string).find(|p| times(p) != 1);
             if let Some(pizza) = missing {
-                return Err(format!("order {id} is ready, and {pizza} was packed {} times", times(&pizza)));
+                return Err(format!("order {id} is ready, but {pizza} was packed {} times", times(&pizza)));
             }
         }
-        // Whatever else was packed of it is a spare, and somebody was asked to take it away; what a camera rejected may be both.
+        // Any other pizza packed for this order is surplus, even if it was rejected. A person must have been asked to remove it.
         let number = format!("{}.", archived.order.number);
         let due: BTreeSet<String> = match archived.order.status {
             OrderStatus::Ready => archived.order.pizzas.iter().map(ToString::to_string).collect(),
             _ => BTreeSet::new(),
         };
         let cancelled = archived.order.status != OrderStatus::Ready;
-        let spare = self.checks.packed.keys().find(|p| {
+        let surplus = self.checks.packed.keys().find(|p| {
             p.starts_with(&number) && !due.contains(*p) && !self.checks.asked_to_remove.contains(*p) && !cancelled
         });
-        spare.map_or(Ok(()), |spare| Err(format!("order {id} has a spare that nobody was told of: {spare}")))
+        surplus.map_or(Ok(()), |surplus| {
+            Err(format!("order {id} has a surplus pizza, and no person was asked to remove it: {surplus}"))
+        })
     }
 }
 
-/// Questions are told from each other by their text; this keeps the text true.
-pub fn text_of_removal(pizza: brigade_kitchen::PizzaId) -> String {
+/// Returns the text of the question about removing a pizza. `note_events` recognises the question by this text, and a test ensures that
+/// the two match.
+pub fn removal_question(pizza: brigade_kitchen::PizzaId) -> String {
     Question::RemoveFromCounter { pizza }.text()
 }

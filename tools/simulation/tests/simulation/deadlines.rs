@@ -1,4 +1,4 @@
-//! Deadlines are state; a node in charge says that some are due, as `leader::deadlines` does.
+//! Simulates `leader::deadlines`: when a deadline in the kitchen's state has passed, the node in charge proposes an entry.
 
 use brigade_kitchen::{Command, Millis};
 
@@ -8,11 +8,11 @@ use crate::run::Simulation;
 
 const DEADLINE_PAUSE_MS: Millis = 100;
 
-/// A deadline that is due after so many entries that said so will never be met.
+/// Maximum number of entries for the same deadline. If the deadline is still due after that, the run fails.
 const DEADLINE_REPEATS_MAX: u32 = 50;
 
 impl Simulation {
-    /// Proposes `DeadlinesDue` when a deadline has passed, and looks again when the next one will.
+    /// Schedules a check for the next deadline.
     pub fn plan_deadlines(&mut self, node: usize) {
         let now = self.kitchen_now(node);
         let it = &mut self.nodes[node];
@@ -22,11 +22,11 @@ impl Simulation {
         }
         let wait_ms = it.kitchen.next_deadline().map_or(1_000, |at| at.saturating_sub(now)).min(1_000);
         it.deadline_token += 1;
-        let (life, token) = (it.life, it.deadline_token);
-        self.agenda.at(self.now + wait_ms.max(1), Event::Deadline { node, life, token });
+        let (process, token) = (it.process, it.deadline_token);
+        self.agenda.at(self.now + wait_ms.max(1), Event::Deadline { node, process, token });
     }
 
-    /// A deadline may be due.
+    /// Proposes `DeadlinesDue` if a deadline has passed.
     pub fn deadline(&mut self, node: usize, token: u64) {
         let now = self.kitchen_now(node);
         let it = &mut self.nodes[node];
@@ -40,12 +40,12 @@ impl Simulation {
         tenure.last_deadline = next;
         let (epoch, repeats) = (tenure.epoch, tenure.repeats);
         if repeats > DEADLINE_REPEATS_MAX {
-            return self.fail(format!("a deadline stays due: {next:?}"));
+            return self.fail(format!("a deadline is still due after it was handled: {next:?}"));
         }
         self.propose(node, Command::DeadlinesDue, Some(epoch), Purpose::Deadlines);
     }
 
-    pub fn deadlines_met(&mut self, node: usize) {
+    pub fn continue_after_deadlines(&mut self, node: usize) {
         let it = &mut self.nodes[node];
         let Some(tenure) = &mut it.tenure else { return };
         tenure.deadlines_proposed = false;
@@ -53,7 +53,7 @@ impl Simulation {
             return self.plan_deadlines(node);
         }
         it.deadline_token += 1;
-        let (life, token) = (it.life, it.deadline_token);
-        self.agenda.at(self.now + DEADLINE_PAUSE_MS, Event::Deadline { node, life, token });
+        let (process, token) = (it.process, it.deadline_token);
+        self.agenda.at(self.now + DEADLINE_PAUSE_MS, Event::Deadline { node, process, token });
     }
 }

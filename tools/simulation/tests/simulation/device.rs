@@ -1,23 +1,23 @@
-//! One device: the product's `Session` and simulated `Machine`, driven with a clock of its own over wires that break.
+//! One device: the real `Session` and a simulated `Machine`, with its own clock and an unreliable network.
 //!
-//! The machine lives in true time, as physics does; the session reads the device's clock.
+//! The machine runs in true time, like the physical world. The session uses the device's clock.
 
 use std::rc::Rc;
 
 use brigade_device::{Device, Output, Session};
-use brigade_device_sim::sim::{Faults, Knobs, Machine, MachineOptions, Place, facts_of};
+use brigade_device_sim::sim::{FaultHandle, Faults, Machine, MachineOptions, Place, facts_of};
 use brigade_kitchen::{DeviceId, DeviceKind, Lane, Millis};
 use brigade_protocol::{Facts, Id, Message, Topic};
 
 use crate::agenda::Event;
-use crate::bus::{Letter, Sender};
+use crate::bus::{Packet, Sender};
 use crate::clock::Clock;
 use crate::run::Simulation;
 
-/// How soon a sensor notices what another device did.
+/// Maximum delay until a sensor detects a change made by another device.
 const SENSE_MS: Millis = 20;
 
-/// How long a machine is left alone at the most.
+/// Maximum interval between two polls of a machine.
 const LOOK_MS: Millis = 1_000;
 
 /// A device, with or without power.
@@ -25,13 +25,13 @@ pub struct SimDevice {
     pub id: DeviceId,
     pub facts: Facts,
     pub clock: Clock,
-    pub knobs: Knobs,
-    /// Machine and session, while it has power.
-    pub life: Option<(Machine, Session)>,
+    pub knobs: FaultHandle,
+    /// Machine and session, or None if the device has no power.
+    pub running: Option<(Machine, Session)>,
     pub is_cut: bool,
-    /// It hears, and nobody hears it.
+    /// True if its outgoing messages are lost. It still receives messages.
     pub is_mute: bool,
-    /// The broker that it uses, or will try next.
+    /// The broker that the device uses, or will try next.
     pub broker: usize,
     pub connection: Option<u64>,
     pub token: u64,
@@ -41,16 +41,16 @@ pub struct SimDevice {
 
 impl SimDevice {
     pub fn new(id: &str, kind: DeviceKind, stage: Option<&str>, lanes: u8, clock: Clock) -> Self {
-        let id: DeviceId = id.parse().expect("an id");
-        let stages = stage.map(|s| s.parse().expect("an id")).into_iter().collect();
+        let id: DeviceId = id.parse().expect("a valid ID");
+        let stages = stage.map(|s| s.parse().expect("a valid ID")).into_iter().collect();
         let facts = Facts { stages, ..facts_of(kind, (0..lanes).collect(), 100, 1_000) };
-        let knobs = Knobs::new(Faults::default());
+        let knobs = FaultHandle::new(Faults::default());
         Self {
             id,
             facts,
             clock,
             knobs,
-            life: None,
+            running: None,
             is_cut: false,
             is_mute: false,
             broker: 0,
@@ -61,16 +61,16 @@ impl SimDevice {
         }
     }
 
-    /// Its connection, if it stands to this broker.
+    /// Returns the device's connection if it is connected to the given broker.
     pub fn connection_to(&self, broker: usize) -> Option<u64> {
-        self.connection.filter(|_| self.broker == broker && self.life.is_some())
+        self.connection.filter(|_| self.broker == broker && self.running.is_some())
     }
 }
 
 impl Simulation {
-    /// It has power, and a new boot. What lies on it lies on it still.
+    /// Switches a device on, with a new boot ID. Any pizzas on it are still there.
     pub fn power_up(&mut self, device: usize) {
-        if self.devices[device].life.is_some() || self.pulled == Some(device) {
+        if self.devices[device].running.is_some() || self.unplugged == Some(device) {
             return;
         }
         let (boot, seed) = (self.chance.any() | 1, self.chance.any());
@@ -82,15 +82,15 @@ impl Simulation {
         let mut machine = Machine::new(options, self.world.clone());
         let status = machine.status(self.now);
         let session = Session::new(shown, boot, self.devices[device].facts.clone(), status);
-        self.devices[device].life = Some((machine, session));
+        self.devices[device].running = Some((machine, session));
         self.trace.note(|| format!("{} has power", self.devices[device].id));
-        self.device_goes_on(device);
+        self.reconnect_to_next_broker(device);
         self.wake_device(device, 1);
     }
 
-    /// Its power is gone, and with it what it knew and its heat.
+    /// Switches a device off. It loses its memory, and its heating goes off.
     pub fn power_off(&mut self, device: usize) {
-        if self.devices[device].life.take().is_none() {
+        if self.devices[device].running.take().is_none() {
             return;
         }
         let id = Id::from(self.devices[device].id.clone());
@@ -100,17 +100,17 @@ impl Simulation {
         }
         self.trace.note(|| format!("{} has no power", self.devices[device].id));
         self.devices[device].connection = None;
-        // What it did before is on record first: it may have begun something in this moment.
+        // Check the record first, because the device may have started a task at the same moment.
         self.check_record();
         self.checks.device_died(device, &self.devices[device].id);
     }
 
-    /// It drops its connection, and tries the next broker after a random wait.
-    pub fn device_goes_on(&mut self, device: usize) {
+    /// Closes the connection, and tries the next broker after a random delay.
+    pub fn reconnect_to_next_broker(&mut self, device: usize) {
         let wait_ms = self.chance.between(0, 1_000);
         let brokers = self.brokers.len();
         let it = &mut self.devices[device];
-        if let Some((_, session)) = &mut it.life {
+        if let Some((_, session)) = &mut it.running {
             session.disconnected();
         }
         it.connection = None;
@@ -120,51 +120,51 @@ impl Simulation {
         self.agenda.at(self.now + wait_ms, Event::DeviceConnects { device, token });
     }
 
-    /// It connects and subscribes, or fails and goes on.
+    /// Connects and subscribes. If that fails, tries the next broker.
     pub fn device_connects(&mut self, device: usize, token: u64) {
         if self.devices[device].connect_token != token || self.devices[device].connection.is_some() {
             return;
         }
         let broker = self.devices[device].broker;
         if self.devices[device].is_cut || self.brokers[broker].is_down {
-            return self.device_goes_on(device);
+            return self.reconnect_to_next_broker(device);
         }
-        self.throw_out_twin(device);
+        self.disconnect_twin(device);
         self.links += 1;
         let (now, connection) = (self.now, self.links);
         let it = &mut self.devices[device];
         let shown = it.clock.at(now);
-        let Some((_, session)) = &mut it.life else { return };
+        let Some((_, session)) = &mut it.running else { return };
         let will = Message::from(session.next_will());
         let outputs = session.connected(shown);
         it.connection = Some(connection);
         let topic = Topic::Device(it.id.clone(), will.leaf());
-        let (life, letter) = (self.brokers[broker].life, Rc::new(Letter { topic, bytes: will.encode() }));
-        self.wills.insert(connection, (broker, life, letter));
-        self.give_retained(broker, Sender::Device(device));
+        let (process, packet) = (self.brokers[broker].process, Rc::new(Packet { topic, bytes: will.encode() }));
+        self.wills.insert(connection, (broker, process, packet));
+        self.send_retained(broker, Sender::Device(device));
         self.carry_out(device, outputs);
     }
 
-    /// A letter comes in.
-    pub fn device_hears(&mut self, device: usize, connection: u64, letter: &Letter, retained: bool) {
+    /// Handles an incoming message.
+    pub fn device_receives(&mut self, device: usize, connection: u64, packet: &Packet, retained: bool) {
         if self.devices[device].connection != Some(connection) || self.devices[device].is_cut {
             return;
         }
         let now = self.now;
         let it = &mut self.devices[device];
         let shown = it.clock.at(now);
-        let Some((_, session)) = it.life.as_mut().filter(|_| !it.knobs.get().silent) else { return };
-        let leaf = letter.topic.leaf();
-        self.checks.device_hears(device, shown, leaf, retained, &letter.bytes);
-        let outputs = session.receive_bytes(shown, leaf, retained, &letter.bytes);
-        if let Err(why) = self.checks.refused_former(device, &self.devices[device].id, &outputs) {
+        let Some((_, session)) = it.running.as_mut().filter(|_| !it.knobs.get().silent) else { return };
+        let leaf = packet.topic.leaf();
+        self.checks.device_receives(device, shown, leaf, retained, &packet.bytes);
+        let outputs = session.receive_bytes(shown, leaf, retained, &packet.bytes);
+        if let Err(why) = self.checks.check_refusals(device, &self.devices[device].id, &outputs) {
             self.fail(why);
         }
         self.carry_out(device, outputs);
         self.wake_device(device, 0);
     }
 
-    /// It looks at its machine and lets time pass.
+    /// Polls the machine and advances the session's time.
     pub fn device_wakes(&mut self, device: usize, token: u64) {
         if self.devices[device].token != token {
             return;
@@ -173,7 +173,7 @@ impl Simulation {
         self.world.record().set_time(now);
         let it = &mut self.devices[device];
         let shown = it.clock.at(now);
-        let Some((machine, session)) = &mut it.life else { return };
+        let Some((machine, session)) = &mut it.running else { return };
         let happenings = machine.poll(now);
         let status = machine.status(now);
         it.occupied = status.holds.iter().map(|h| h.lane).collect();
@@ -182,25 +182,26 @@ impl Simulation {
         self.carry_out(device, outputs);
         self.wake_sensors(device);
         let it = &self.devices[device];
-        let Some((machine, session)) = &it.life else { return };
+        let Some((machine, session)) = &it.running else { return };
         let session_ms = session.next_deadline(shown).map(|at| it.clock.when(at).saturating_sub(now));
         let wait_ms = [session_ms, machine.next_change_ms(), Some(LOOK_MS)].into_iter().flatten().min();
         self.wake_device(device, wait_ms.unwrap_or(LOOK_MS).max(1));
     }
 
-    /// It will be looked at in so many milliseconds.
+    /// Schedules the next poll of a device.
     pub fn wake_device(&mut self, device: usize, in_ms: Millis) {
         self.devices[device].token += 1;
         let token = self.devices[device].token;
         self.agenda.at(self.now + in_ms, Event::DeviceWakes { device, token });
     }
 
-    /// Other devices notice what changed on them.
-    fn wake_sensors(&mut self, but_not: usize) {
+    /// Schedules polls of the other devices whose occupied lanes have changed.
+    fn wake_sensors(&mut self, except: usize) {
         for device in 0..self.devices.len() {
             let it = &self.devices[device];
-            let changed =
-                device != but_not && it.life.is_some() && self.world.occupied(&Id::from(it.id.clone())) != it.occupied;
+            let changed = device != except
+                && it.running.is_some()
+                && self.world.occupied(&Id::from(it.id.clone())) != it.occupied;
             if changed {
                 let in_ms = self.chance.between(1, SENSE_MS);
                 self.wake_device(device, in_ms);
@@ -220,20 +221,23 @@ impl Simulation {
         self.world.record().set_time(now);
         let it = &mut self.devices[device];
         let shown = it.clock.at(now);
-        let Some((machine, _)) = &mut it.life else { return };
+        let Some((machine, _)) = &mut it.running else { return };
         match output {
-            Output::Publish(message) => self.device_says(device, shown, &message),
+            Output::Publish(message) => self.device_sends(device, shown, &message),
             Output::Start(task) => {
                 if it.knobs.get().estop {
                     let id = it.id.clone();
-                    self.fail(format!("{id} starts {}#{} under an emergency stop", task.attempt.id, task.attempt.att));
+                    self.fail(format!(
+                        "{id} started {}#{} during an emergency stop",
+                        task.attempt.id, task.attempt.att
+                    ));
                 }
                 let it = &self.devices[device];
                 if let Err(why) = self.checks.may_start(device, shown, &task, it.facts.orphan_ms) {
                     let id = it.id.clone();
-                    self.fail(format!("{id} starts {}#{}: {why}", task.attempt.id, task.attempt.att));
+                    self.fail(format!("{id} started {}#{}: {why}", task.attempt.id, task.attempt.att));
                 }
-                if let Some((machine, _)) = &mut self.devices[device].life {
+                if let Some((machine, _)) = &mut self.devices[device].running {
                     machine.start(now, &task);
                 }
                 self.ambush_start(device, &task);
@@ -246,27 +250,27 @@ impl Simulation {
             Output::Selftest => machine.selftest(now),
             Output::Brokers(_) => {}
             Output::NextBroker => {
-                self.seen.count("devices moved to the next broker");
-                self.device_goes_on(device);
+                self.seen.count("devices switched to the next broker");
+                self.reconnect_to_next_broker(device);
             }
             Output::Notice(notice) => {
-                machine.notice(now, &notice);
+                machine.on_notice(now, &notice);
                 self.seen.notice(&notice);
             }
         }
     }
 
-    fn device_says(&mut self, device: usize, shown: Millis, message: &Message) {
-        use brigade_device::runtime::Wire;
+    fn device_sends(&mut self, device: usize, shown: Millis, message: &Message) {
+        use brigade_device::runtime::LinkFaults;
         let it = &mut self.devices[device];
-        self.checks.device_says(device, shown, message);
+        self.checks.device_sends(device, shown, message);
         let copies = it.knobs.copies(message);
         let (id, broker, stands) = (it.id.clone(), it.broker, it.connection.is_some());
         if stands {
             let topic = Topic::Device(id, message.leaf());
-            let letter = Rc::new(Letter { topic, bytes: message.encode() });
-            self.ambush_report(broker, message, &letter);
-            (0..copies).for_each(|_| self.send(Sender::Device(device), broker, letter.clone()));
+            let packet = Rc::new(Packet { topic, bytes: message.encode() });
+            self.ambush_report(broker, message, &packet);
+            (0..copies).for_each(|_| self.send(Sender::Device(device), broker, packet.clone()));
         }
     }
 }

@@ -1,51 +1,52 @@
-//! What a node hears, and what follows: intake, answers to heartbeats, verdicts on devices and on its own ears.
+//! Handles messages received by a node: answers heartbeats, and monitors the devices. Also detects whether the node itself misses
+//! heartbeats.
 
+use brigade_controller::leader::heartbeats::{HeartbeatReport, merged};
 use brigade_controller::leader::intake::{self, Meaning};
 use brigade_controller::leader::lease;
 use brigade_controller::leader::memory::Pulse;
-use brigade_controller::leader::monitor::{Hearing, devices_to_judge, judge_one};
-use brigade_controller::leader::witness::{Testimony, merged};
+use brigade_controller::leader::monitor::{MonitorInput, devices_to_judge, judge_one};
 use brigade_kitchen::{Command, DeviceId, Life, Millis};
 use brigade_protocol::{Heartbeat, LeaderState, Leaf, Topic, decode};
 
 use crate::agenda::Event;
-use crate::bus::{Letter, Sender};
+use crate::bus::{Packet, Sender};
 use crate::raft::Purpose;
 use crate::run::Simulation;
 
-const TESTIMONY_MS: Millis = 1_000;
+const HEARTBEAT_REPORT_MS: Millis = 1_000;
 
 impl Simulation {
-    /// A letter comes in. Who is not in charge hears hearts and nothing else.
-    pub fn node_hears(&mut self, node: usize, broker: usize, letter: &Letter, retained: bool) {
+    /// Handles an incoming message. A node that is not in charge records only heartbeats.
+    pub fn node_receives(&mut self, node: usize, broker: usize, packet: &Packet, retained: bool) {
         let mono = self.mono(node);
         let it = &mut self.nodes[node];
         let Some(tenure) = &mut it.tenure else {
-            if let (Topic::Device(device, Leaf::Hb), false) = (&letter.topic, retained)
-                && let Ok(beat) = decode::<Heartbeat>(&letter.bytes)
+            if let (Topic::Device(device, Leaf::Hb), false) = (&packet.topic, retained)
+                && let Ok(beat) = decode::<Heartbeat>(&packet.bytes)
             {
-                let pulse = Pulse::of(&beat, broker, mono, it.witness.get(device));
-                it.witness.insert(device.clone(), pulse);
+                let pulse = Pulse::of(&beat, broker, mono, it.pulses.get(device));
+                it.pulses.insert(device.clone(), pulse);
             }
             return;
         };
         let meaning =
-            intake::read(&it.kitchen, &mut tenure.memory, broker, &letter.topic, &letter.bytes, retained, mono);
+            intake::read(&it.kitchen, &mut tenure.memory, broker, &packet.topic, &packet.bytes, retained, mono);
         let epoch = tenure.epoch;
         match meaning {
-            Err(error) => self.fail(format!("a payload of our own was refused: {error}")),
+            Err(error) => self.fail(format!("a valid message was rejected: {error}")),
             Ok(Meaning::Nothing) => {}
             Ok(Meaning::Beat(device, beat)) => {
-                let witness = &mut self.nodes[node].witness;
-                let pulse = Pulse::of(&beat, broker, mono, witness.get(&device));
-                witness.insert(device.clone(), pulse);
+                let pulses = &mut self.nodes[node].pulses;
+                let pulse = Pulse::of(&beat, broker, mono, pulses.get(&device));
+                pulses.insert(device.clone(), pulse);
                 self.answer_beat(node, broker, &device, &beat);
             }
             Ok(Meaning::Record(command)) => {
                 self.propose(node, command.clone(), Some(epoch), Purpose::Report(command));
             }
             Ok(Meaning::Leader(said)) => {
-                if intake::is_to_be_contradicted(&said, epoch) && self.quorum_holds(node) {
+                if intake::is_outdated_leader_message(&said, epoch) && self.quorum_holds(node) {
                     self.announce(node, LeaderState::Up);
                 }
             }
@@ -54,7 +55,7 @@ impl Simulation {
 
     fn answer_beat(&mut self, node: usize, broker: usize, device: &DeviceId, beat: &Heartbeat) {
         if !self.quorum_holds(node) {
-            return self.seen.count("heartbeats not answered for want of a quorum");
+            return self.seen.count("heartbeats not answered for lack of a quorum lease");
         }
         let now = self.kitchen_now(node);
         let it = &mut self.nodes[node];
@@ -62,17 +63,18 @@ impl Simulation {
         let answer = lease::answer(&it.kitchen, &mut tenure.memory, tenure.epoch, device, beat, now);
         if let Some(answer) = answer {
             self.check_margin(node);
-            self.publish(node, Some(broker), Letter::of(Topic::Device(device.clone(), Leaf::Lease), &answer));
+            self.publish(node, Some(broker), Packet::of(Topic::Device(device.clone(), Leaf::Lease), &answer));
         }
     }
 
-    /// What every proof by time counts on: who was replaced names nothing any more once the margin has passed.
+    /// Checks an assumption behind all time-based proofs: a replaced node grants no more leases once the maximum election timeout has
+    /// passed.
     fn check_margin(&mut self, node: usize) {
-        let Some((other, at)) = self.raft.charged.filter(|(other, _)| *other != node) else { return };
+        let Some((other, at)) = self.raft.last_in_charge.filter(|(other, _)| *other != node) else { return };
         let late_ms = self.now - at;
         if late_ms > self.nodes[node].kitchen.settings().election_max_ms {
             self.fail(format!(
-                "node {} answers a heartbeat {late_ms} ms after node {} took charge",
+                "node {} answered a heartbeat {late_ms} ms after node {} took charge",
                 node + 1,
                 other + 1
             ));
@@ -81,17 +83,17 @@ impl Simulation {
 
     pub fn monitor(&mut self, node: usize) {
         let mono = self.mono(node);
-        let asked_at = self.nodes[node].tenure.as_ref().map_or(0, |t| t.testimonies.0);
-        let asks = asked_at + TESTIMONY_MS <= mono;
-        let testimonies = if asks { Some(self.testimonies(node)) } else { None };
+        let asked_at = self.nodes[node].tenure.as_ref().map_or(0, |t| t.heartbeat_reports.0);
+        let asks = asked_at + HEARTBEAT_REPORT_MS <= mono;
+        let heartbeat_reports = if asks { Some(self.heartbeat_reports(node)) } else { None };
         let subscribed_at = self.nodes[node].subscribed_at();
         let it = &mut self.nodes[node];
         let Some(tenure) = &mut it.tenure else { return };
-        if let Some(testimonies) = testimonies {
-            tenure.testimonies = (mono, testimonies);
+        if let Some(heartbeat_reports) = heartbeat_reports {
+            tenure.heartbeat_reports = (mono, heartbeat_reports);
         }
-        let others = merged(&tenure.testimonies.1, tenure.testimonies.0);
-        let hearing = Hearing { mono, in_charge_since: tenure.since_ms, subscribed_at, others };
+        let others = merged(&tenure.heartbeat_reports.1, tenure.heartbeat_reports.0);
+        let hearing = MonitorInput { mono, in_charge_since: tenure.since_ms, subscribed_at, others };
         let devices = devices_to_judge(&it.kitchen, &mut tenure.memory, &hearing);
         let mut verdicts = Vec::new();
         for device in devices {
@@ -103,7 +105,8 @@ impl Simulation {
             }
         }
         let epoch = tenure.epoch;
-        let impaired = tenure.ears.judge(&it.kitchen, &tenure.memory, &hearing, &tenure.testimonies.1);
+        let impaired =
+            tenure.impairment_detector.judge(&it.kitchen, &tenure.memory, &hearing, &tenure.heartbeat_reports.1);
         for (device, life, named) in verdicts {
             if life == Life::Lost {
                 self.seen.count("devices lost");
@@ -113,13 +116,13 @@ impl Simulation {
             self.propose(node, command, Some(epoch), Purpose::Judgement(device));
         }
         if let Some(impaired) = impaired {
-            self.seen.count("tenures ended deaf");
+            self.seen.count("leadership handed over by a node that missed heartbeats");
             self.hand_over(node, &format!("{impaired:?}"));
         }
     }
 
-    /// What the other replicas have heard, of those that answer.
-    fn testimonies(&self, node: usize) -> Vec<Testimony> {
+    /// Returns how long ago each of the other reachable replicas received a heartbeat from each device.
+    fn heartbeat_reports(&self, node: usize) -> Vec<HeartbeatReport> {
         if !self.nodes[node].hears_peers(self.now) {
             return Vec::new();
         }
@@ -127,36 +130,40 @@ impl Simulation {
         others
             .map(|n| {
                 let (it, mono) = (&self.nodes[n], self.mono(n));
-                let ages = it.witness.iter().map(|(id, p)| (id.clone(), mono.saturating_sub(p.heard_ms)));
-                Testimony { listening: it.subscribed_at().is_some(), ages_ms: ages.collect(), ..Testimony::default() }
+                let ages = it.pulses.iter().map(|(id, p)| (id.clone(), mono.saturating_sub(p.heard_ms)));
+                HeartbeatReport {
+                    listening: it.subscribed_at().is_some(),
+                    ages_ms: ages.collect(),
+                    ..HeartbeatReport::default()
+                }
             })
             .collect()
     }
 
-    /// A node's connection to a broker stands, with a subscription.
+    /// Connects a node to a broker, and subscribes.
     pub fn node_connects(&mut self, node: usize, broker: usize) {
-        let life = self.nodes[node].life;
+        let process = self.nodes[node].process;
         if self.nodes[node].connections[broker].is_some() {
             return;
         }
         if self.brokers[broker].is_down || self.nodes[node].cut_brokers[broker] {
             let at = self.now + self.chance.between(200, 500);
-            return self.agenda.at(at, Event::NodeConnects { node, life, broker });
+            return self.agenda.at(at, Event::NodeConnects { node, process, broker });
         }
         self.links += 1;
         self.nodes[node].connections[broker] = Some(self.links);
         self.nodes[node].subscribed_at[broker] = Some(self.mono(node).max(1));
-        self.give_retained(broker, Sender::Node(node));
+        self.send_retained(broker, Sender::Node(node));
         self.announce(node, LeaderState::Up);
     }
 
-    /// A node finds its connection dead.
+    /// Removes a dead connection of a node, and schedules a new one.
     pub fn node_link_dies(&mut self, node: usize, broker: usize, connection: u64) {
         if self.nodes[node].connections[broker] == Some(connection) {
             self.nodes[node].connections[broker] = None;
             self.nodes[node].subscribed_at[broker] = None;
-            let (at, life) = (self.now + self.chance.between(20, 500), self.nodes[node].life);
-            self.agenda.at(at, Event::NodeConnects { node, life, broker });
+            let (at, process) = (self.now + self.chance.between(20, 500), self.nodes[node].process);
+            self.agenda.at(at, Event::NodeConnects { node, process, broker });
         }
     }
 }

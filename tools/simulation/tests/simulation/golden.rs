@@ -1,4 +1,4 @@
-//! Writes the logs of some runs for `tests/releases`, when a release brings new rules: docs/UPGRADES.md.
+//! Writes the logs of some runs to `tests/golden/releases` when a release introduces a new rules version. See docs/operate/replicas.md.
 
 use std::fs::File;
 use std::io::Write;
@@ -10,25 +10,26 @@ use flate2::write::GzEncoder;
 
 use crate::run::log_of;
 
-/// So many runs are kept, with failures of all kinds in them.
+/// Number of logs to write. Together, they contain failures of all kinds.
 const RUNS: usize = 5;
 
-/// A run that goes by the newest rules in the end.
-fn raises_the_rules(log: &[Entry]) -> bool {
+/// True if the run ends with the newest rules version.
+fn ends_with_newest_rules(log: &[Entry]) -> bool {
     let is_raise = |e: &Entry| matches!(e.command, Command::RaiseRules { to } if to == Rules::NEWEST);
     Rules::NEWEST == Rules::FIRST || log.iter().any(is_raise)
 }
 
 #[test]
-#[ignore = "writes the golden logs of a new release: see docs/UPGRADES.md"]
-fn the_logs_of_this_release_are_written_once() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../tests/golden/releases/{}", Rules::NEWEST));
-    std::fs::create_dir_all(&folder).expect("the folder can be made");
-    let runs = (11..).map(|seed| (seed, log_of(seed))).filter(|(_, log)| raises_the_rules(log)).take(RUNS);
+#[ignore = "writes the golden logs of a new release: see docs/operate/replicas.md"]
+fn write_golden_logs_for_this_release() {
+    let directory =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../tests/golden/releases/{}", Rules::NEWEST));
+    std::fs::create_dir_all(&directory).expect("the directory can be created");
+    let runs = (11..).map(|seed| (seed, log_of(seed))).filter(|(_, log)| ends_with_newest_rules(log)).take(RUNS);
     for (seed, log) in runs {
-        let path = folder.join(format!("log-{seed}.gz"));
-        assert!(!path.exists(), "{} is there: a release's log never changes", path.display());
-        let mut file = GzEncoder::new(File::create(&path).expect("the file can be made"), Compression::best());
+        let path = directory.join(format!("log-{seed}.gz"));
+        assert!(!path.exists(), "{} already exists, and a release's logs must never change", path.display());
+        let mut file = GzEncoder::new(File::create(&path).expect("the file can be created"), Compression::best());
         for entry in log {
             let bytes = rows::encode(&entry);
             file.write_all(&(bytes.len() as u32).to_le_bytes()).expect("the file can be written");

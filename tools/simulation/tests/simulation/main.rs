@@ -1,6 +1,7 @@
-//! The whole kitchen in virtual time, from a seed: the real state machine, deciders, sessions and machines, without sockets or threads.
+//! Simulates a whole kitchen in virtual time. All random choices are derived from a seed. The state machine, the decision code and the
+//! device sessions are real; the machines are simulated. There are no sockets or threads.
 //!
-//! `make simulate SEEDS=10000` runs many; `SEED=17 make simulate` runs one and shows what happened.
+//! `make simulate SEEDS=10000` runs many seeds. `SEED=17 make simulate` runs a single one and prints its trace.
 
 mod agenda;
 mod ambush;
@@ -30,14 +31,14 @@ mod voice;
 
 use many::{Plan, run_many};
 
-/// What a few hundred seeds must have come upon, or they prove nothing.
+/// Events that must occur at least once in a few hundred seeds. Otherwise, the test has not exercised the faults that it claims to cover.
 const MUST_BE_SEEN: [&str; 60] = [
     "leaders killed",
     "followers killed",
     "all controllers killed",
     "controllers frozen",
     "controllers frozen while sending",
-    "letters sent late",
+    "messages sent late",
     "controllers cut off",
     "controllers cut off from a broker",
     "brokers killed",
@@ -45,29 +46,29 @@ const MUST_BE_SEEN: [&str; 60] = [
     "snapshots installed",
     "entries committed by the next leader",
     "entries lost with their leader",
-    "heartbeats not answered for want of a quorum",
-    "hand-overs",
-    "tenures ended deaf",
-    "orders asked again",
-    "orders asked again much later",
-    "orders that were placed already",
+    "heartbeats not answered for lack of a quorum lease",
+    "leadership handed over",
+    "leadership handed over by a node that missed heartbeats",
+    "order requests repeated",
+    "order requests repeated much later",
+    "repeated requests for an existing order",
     "cancellations",
     "questions answered",
     "devices lost",
     "devices without power",
     "devices cut off",
-    "devices with bad habits",
-    "devices moved to the next broker",
-    "spells of bad wires",
+    "devices with faults",
+    "devices switched to the next broker",
+    "periods with a bad network",
     "outages: no link between the controllers",
     "outages: two controllers frozen",
     "outages: two controllers dead",
     "outages: no broker",
-    "ambushes at a start",
-    "ambushes at a transfer",
-    "ambushes at an instruction",
-    "ambushes at a verdict",
-    "ambushes at a report",
+    "faults at the start of a task",
+    "faults at the start of a pizza transfer",
+    "faults after an instruction",
+    "faults while a device is being declared lost",
+    "reports repeated when outdated",
     "refused StaleEpoch",
     "refused StaleBoot",
     "refused Duplicate",
@@ -78,43 +79,47 @@ const MUST_BE_SEEN: [&str; 60] = [
     "devices: shelved",
     "emergency stops",
     "emergency stops confirmed",
-    "twins plugged in",
-    "twins told from each other",
+    "devices with a duplicate ID connected",
+    "duplicate device IDs resolved",
     "recipes changed",
-    "rules raised",
-    "pizzas called bad",
+    "rules version raised",
+    "pizzas reported as bad",
     "judged FAIL",
     "judged UNSURE",
-    "orders given here",
-    "orders given elsewhere",
-    "orders of the backend cancelled",
-    "cuts from the backend",
+    "orders assigned to this kitchen",
+    "orders assigned to the other kitchen",
+    "orders cancelled at the backend",
+    "connections to the backend cut",
     "backends restarted",
-    "orders moved once the lease was over",
-    "orders given back by the other kitchen",
+    "orders moved after their lease expired",
+    "orders returned by the other kitchen",
 ];
 
 #[test]
-fn whatever_breaks_every_order_ends_and_nothing_is_done_twice() {
+fn every_order_ends_and_nothing_runs_twice_despite_faults() {
     let plan = Plan::from_environment();
     let seen = run_many(&plan);
     if plan.is_usual() {
         let missing: Vec<&&str> = MUST_BE_SEEN.iter().filter(|what| !seen.0.contains_key(**what)).collect();
-        assert!(missing.is_empty(), "no seed came upon {missing:?}; seen: {:#?}", seen.0);
+        assert!(
+            missing.is_empty(),
+            "events that never occurred: {missing:?}; occurrences of the other events: {:#?}",
+            seen.0
+        );
     }
 }
 
 #[test]
-fn the_same_seed_gives_the_same_trace_byte_for_byte() {
+fn same_seed_produces_same_trace() {
     for seed in [1, 2] {
         let (first, second) = (run::run(seed, true), run::run(seed, true));
-        assert!(first.trace.lines.len() > 1_000, "seed {seed} shows something");
-        assert!(first.trace.lines == second.trace.lines, "seed {seed} went two ways");
+        assert!(first.trace.lines.len() > 1_000, "seed {seed} has a trace");
+        assert!(first.trace.lines == second.trace.lines, "seed {seed} produced two different traces");
     }
 }
 
 #[test]
-fn a_question_about_the_counter_names_its_pizza_where_the_checks_look() {
-    let pizza: brigade_kitchen::PizzaId = "17.2.0".parse().expect("an id");
-    assert!(checks::text_of_removal(pizza).starts_with("Pizza 17.2.0 is not for the customer"));
+fn removal_question_is_recognized_by_checks() {
+    let pizza: brigade_kitchen::PizzaId = "17.2.0".parse().expect("a valid ID");
+    assert!(checks::removal_question(pizza).starts_with("Pizza 17.2.0 is not for the customer"));
 }

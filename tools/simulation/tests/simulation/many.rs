@@ -1,4 +1,4 @@
-//! Many seeds on all cores, with progress, and what is said when one fails.
+//! Runs many seeds on all cores, with a progress bar, and reports failures.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,24 +9,25 @@ use indicatif::{ProgressBar, ProgressStyle};
 use crate::run::{Outcome, run};
 use crate::seen::Seen;
 
-/// How many seeds a usual run looks at.
+/// Default number of seeds.
 const SEEDS: u64 = 300;
 
-/// How many lines of a failed run are shown.
+/// Number of trace lines shown for a failed run.
 const TAIL: usize = 250;
 
-/// Which seeds.
+/// Seeds to run.
 pub struct Plan {
     pub from: u64,
     pub count: u64,
-    /// One seed is to be shown.
+    /// Print the trace. Set only for a single seed.
     pub is_shown: bool,
-    /// The first failure is enough.
+    /// Stop at the first failure.
     pub stops_early: bool,
 }
 
 impl Plan {
-    /// `SEED` shows one; `SEEDS` and `FROM` run many.
+    /// Reads the plan from the environment. `SEED` runs a single seed and prints its trace. Otherwise, `SEEDS` is the number of seeds, and
+    /// `FROM` the first one.
     pub fn from_environment() -> Self {
         let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
         match number("SEED") {
@@ -38,13 +39,13 @@ impl Plan {
         }
     }
 
-    /// True when so many seeds run that they must come upon everything.
+    /// True if there are enough seeds to require all events in `MUST_BE_SEEN`.
     pub fn is_usual(&self) -> bool {
         self.count >= SEEDS
     }
 }
 
-/// Runs them, and returns what they have seen. A seed that fails is played again with its trace, and ends the test.
+/// Runs the seeds, and returns the events that occurred. If any seeds fail, runs the first of them again to print its trace, then panics.
 pub fn run_many(plan: &Plan) -> Seen {
     let (began, next) = (Instant::now(), AtomicU64::new(plan.from));
     let (all, failed) = (Mutex::new((Seen::default(), 0)), Mutex::new(Vec::new()));
@@ -56,12 +57,13 @@ pub fn run_many(plan: &Plan) -> Seen {
             scope.spawn(|| {
                 loop {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
-                    let enough = plan.stops_early && !failed.lock().expect("nothing panics in here").is_empty();
+                    let enough = plan.stops_early
+                        && !failed.lock().expect("no thread panics while holding this lock").is_empty();
                     if seed >= until || enough {
                         return;
                     }
                     let outcome = run(seed, plan.is_shown);
-                    let mut all = all.lock().expect("no run panics while it holds this lock");
+                    let mut all = all.lock().expect("no run panics while holding this lock");
                     all.0.add(&outcome.seen);
                     all.1 += outcome.virtual_ms;
                     bar.inc(1);
@@ -69,7 +71,7 @@ pub fn run_many(plan: &Plan) -> Seen {
                         println!("{}", outcome.trace.lines.join("\n"));
                     }
                     if outcome.failure.is_some() {
-                        failed.lock().expect("no run panics while it holds this lock").push(outcome);
+                        failed.lock().expect("no run panics while holding this lock").push(outcome);
                     }
                 }
             });
@@ -80,18 +82,18 @@ pub fn run_many(plan: &Plan) -> Seen {
     let hours = virtual_ms as f64 / 3_600_000.0;
     let spent = began.elapsed().as_secs_f64();
     println!(
-        "{} seeds, {hours:.0} kitchen-hours in {spent:.0} s: {:.2} a second and core",
+        "{} seeds, {hours:.0} kitchen-hours in {spent:.0} s: {:.2} kitchen-hours per second and core",
         plan.count,
         hours / spent / threads as f64
     );
     if std::env::var_os("SEEN").is_some() {
         seen.0.iter().for_each(|(what, times)| println!("{times:>9}  {what}"));
     }
-    complain(failed.into_inner().expect("no run panicked"));
+    report_failures(failed.into_inner().expect("no run panicked"));
     seen
 }
 
-fn complain(mut failed: Vec<Outcome>) {
+fn report_failures(mut failed: Vec<Outcome>) {
     failed.sort_by_key(|outcome| outcome.seed);
     for outcome in &failed {
         println!("seed {} failed: {}", outcome.seed, outcome.failure.as_deref().unwrap_or_default());

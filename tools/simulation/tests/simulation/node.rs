@@ -1,4 +1,4 @@
-//! One replica: its kitchen and archive, its connections, and how it applies, dies and comes back.
+//! One replica: its kitchen and archive, its connections, and how it applies entries, crashes and restarts.
 
 use std::collections::BTreeMap;
 
@@ -13,44 +13,43 @@ use crate::raft::QUORUM_LEASE_MS;
 use crate::run::Simulation;
 use crate::tenure::Tenure;
 
-/// Every so many entries the dear invariants are checked too: those that rebuild the kitchen from its rows.
-const DEAR_EVERY: u64 = 97;
+/// Number of entries between two checks of the expensive invariants, which rebuild the kitchen from its rows.
+const EXPENSIVE_CHECK_INTERVAL: u64 = 97;
 
-/// One replica.
 pub struct Node {
-    pub life: u32,
+    pub process: u32,
     pub is_up: bool,
-    /// Frozen until then; 0 when it runs.
+    /// Time at which a frozen process resumes, or 0 if it is running.
     pub paused_until: Millis,
     pub cut_from_peers: bool,
     pub cut_brokers: Vec<bool>,
     pub clock: Clock,
     pub wall_shift_ms: i64,
-    /// The rules that its program knows; a restart may bring a newer one.
+    /// Newest rules version that the node's program supports. A restart upgrades the program.
     pub knows: Rules,
     pub kitchen: Kitchen,
-    pub shelf: InMemory,
+    pub archive: InMemory,
     pub applied: u64,
-    /// An older state of the disk: what a power cut can leave.
+    /// An earlier state of the disk, to which a power cut reverts it.
     pub saved: (Kitchen, InMemory, u64),
     pub kitchen_clock: ReplicatedClock,
-    /// The term in which it believes that it leads.
+    /// Term in which the node believes it is the leader.
     pub leading_term: Option<u64>,
     pub acked_at: Millis,
     pub connections: Vec<Option<u64>>,
     pub subscribed_at: Vec<Option<Millis>>,
-    pub witness: BTreeMap<DeviceId, Pulse>,
+    pub pulses: BTreeMap<DeviceId, Pulse>,
     pub tenure: Option<Tenure>,
     pub is_trying: bool,
     pub deadline_token: u64,
-    /// The next letters leave this much later, and the process stands still meanwhile: it slept between deciding and sending.
+    /// Duration of a freeze between deciding to send a message and sending it. The next messages are delayed by this time.
     pub stall_ms: Millis,
 }
 
 impl Node {
     pub fn new(brokers: usize, clock: Clock, knows: Rules) -> Self {
         Self {
-            life: 0,
+            process: 0,
             is_up: true,
             paused_until: 0,
             cut_from_peers: false,
@@ -59,7 +58,7 @@ impl Node {
             wall_shift_ms: 0,
             knows,
             kitchen: Kitchen::default(),
-            shelf: InMemory::default(),
+            archive: InMemory::default(),
             applied: 0,
             saved: Default::default(),
             kitchen_clock: clock_at_start(0, clock.at(0)),
@@ -67,7 +66,7 @@ impl Node {
             acked_at: 0,
             connections: vec![None; brokers],
             subscribed_at: vec![None; brokers],
-            witness: BTreeMap::new(),
+            pulses: BTreeMap::new(),
             tenure: None,
             is_trying: false,
             deadline_token: 0,
@@ -75,7 +74,7 @@ impl Node {
         }
     }
 
-    /// True when it hears other replicas, and they hear it.
+    /// True if the node can communicate with other replicas.
     pub fn hears_peers(&self, now: Millis) -> bool {
         self.is_up && !self.cut_from_peers && self.paused_until <= now
     }
@@ -84,21 +83,21 @@ impl Node {
         self.tenure.is_some() || self.is_trying
     }
 
-    /// The latest grant of a subscription, as `Links::subscribed_at`.
+    /// Returns the time of the latest subscription, like `Links::subscribed_at`.
     pub fn subscribed_at(&self) -> Option<Millis> {
         self.subscribed_at.iter().flatten().max().copied()
     }
 }
 
 impl Simulation {
-    /// As `lease::QuorumLease::holds`.
+    /// True while the node has a quorum lease, like `lease::QuorumLease::holds`.
     pub fn quorum_holds(&self, node: usize) -> bool {
         let it = &self.nodes[node];
         let is_fresh = self.now.saturating_sub(it.acked_at) <= QUORUM_LEASE_MS;
         it.leading_term.is_some() && is_fresh
     }
 
-    /// Applies all that is committed.
+    /// Applies all committed entries.
     pub fn apply_all(&mut self, node: usize) {
         while self.nodes[node].is_up && self.nodes[node].applied < self.raft.log.len() as u64 {
             self.apply_next(node);
@@ -111,11 +110,11 @@ impl Simulation {
         let logged = &self.raft.log[it.applied as usize];
         it.applied += 1;
         let index = it.applied;
-        let applied = it.kitchen.apply(index, &logged.entry, &it.shelf);
-        rows::write(&mut it.shelf, &applied.archive);
+        let applied = it.kitchen.apply(index, &logged.entry, &it.archive);
+        rows::write(&mut it.archive, &applied.archive);
         let proposal = logged.proposal;
         let stamp = match logged.entry.command {
-            _ if self.raft.is_waited_for(proposal, node, it.life) => Stamp::Own,
+            _ if self.raft.is_waited_for(proposal, node, it.process) => Stamp::Own,
             Command::TakeCharge { gap_measured: false, .. } => Stamp::NewCharge,
             _ => Stamp::Other,
         };
@@ -131,7 +130,7 @@ impl Simulation {
         self.after_apply(node);
     }
 
-    /// The invariants hold, and every replica did the same at this index.
+    /// Checks the invariants. Also checks that all replicas get the same result at this index.
     fn check_applied(&mut self, node: usize, index: u64, applied: &Applied) {
         let digest = crate::checks::digest(applied, &self.nodes[node].kitchen.first_row());
         let known = self.checks.digests.get(index as usize - 1).copied();
@@ -143,14 +142,14 @@ impl Simulation {
                     self.fail(why);
                 }
             }
-            Some(known) if known != digest => self.fail(format!("replicas differ at index {index}")),
+            Some(known) if known != digest => self.fail(format!("the replicas differ at index {index}")),
             Some(_) => {}
         }
     }
 
     fn check_invariants(&mut self, node: usize, index: u64) {
         let kitchen = &self.nodes[node].kitchen;
-        let due = |name: &str| name != invariants::DEAR || index.is_multiple_of(DEAR_EVERY);
+        let due = |name: &str| name != invariants::DEAR || index.is_multiple_of(EXPENSIVE_CHECK_INTERVAL);
         let broken = invariants::ALL
             .iter()
             .filter(|(name, _)| due(name))
@@ -160,7 +159,7 @@ impl Simulation {
         }
     }
 
-    /// Wakes who waits for the applied index.
+    /// Continues work that was waiting for entries to be applied.
     fn after_apply(&mut self, node: usize) {
         let epoch = self.nodes[node].kitchen.epoch();
         let Some(tenure) = &self.nodes[node].tenure else { return };
@@ -171,26 +170,26 @@ impl Simulation {
         self.plan_deadlines(node);
     }
 
-    /// SIGKILL, or a power cut that also takes what the disk had not yet got of the state (the log has it).
+    /// Kills the process. A power cut also undoes state changes that were not on disk yet. The log is durable.
     pub fn crash(&mut self, node: usize, power_cut: bool) {
         let it = &mut self.nodes[node];
         if !it.is_up {
             return;
         }
         it.is_up = false;
-        it.life += 1;
+        it.process += 1;
         it.paused_until = 0;
         (it.tenure, it.is_trying, it.leading_term) = (None, false, None);
-        it.witness.clear();
+        it.pulses.clear();
         it.connections.fill(None);
         it.subscribed_at.fill(None);
         it.stall_ms = 0;
         if power_cut {
-            (it.kitchen, it.shelf, it.applied) = it.saved.clone();
+            (it.kitchen, it.archive, it.applied) = it.saved.clone();
         }
     }
 
-    /// The process is started again: it loads its rows, and knows no more than they say.
+    /// Restarts the process. It loads its rows from disk; all other state is lost.
     pub fn restart(&mut self, node: usize) {
         let mono = self.mono(node);
         let it = &mut self.nodes[node];
@@ -205,17 +204,17 @@ impl Simulation {
             Err(bad) => return self.fail(bad.to_string()),
         }
         it.kitchen_clock = clock_at_start(it.kitchen.now(), mono);
-        let life = it.life;
+        let process = it.process;
         for broker in 0..self.brokers.len() {
             let at = self.now + self.chance.between(10, 100);
-            self.agenda.at(at, Event::NodeConnects { node, life, broker });
+            self.agenda.at(at, Event::NodeConnects { node, process, broker });
         }
     }
 
-    /// A snapshot of another replica takes the place of all that this one has.
+    /// Replaces a replica's state with a snapshot from another replica.
     pub fn install_snapshot(&mut self, node: usize, from: usize) {
-        let (rows, shelf, applied) =
-            (self.nodes[from].kitchen.rows(), self.nodes[from].shelf.clone(), self.nodes[from].applied);
+        let (rows, archive, applied) =
+            (self.nodes[from].kitchen.rows(), self.nodes[from].archive.clone(), self.nodes[from].applied);
         if self.nodes[node].applied >= applied || self.nodes[node].tenure.is_some() {
             return;
         }
@@ -223,7 +222,7 @@ impl Simulation {
             Ok(kitchen) => {
                 let mono = self.mono(node);
                 let it = &mut self.nodes[node];
-                (it.kitchen, it.shelf, it.applied) = (kitchen, shelf, applied);
+                (it.kitchen, it.archive, it.applied) = (kitchen, archive, applied);
                 it.kitchen_clock.after_apply(it.kitchen.now(), false, Stamp::NewCharge, mono);
                 self.seen.count("snapshots installed");
             }
@@ -231,21 +230,21 @@ impl Simulation {
         }
     }
 
-    /// What the disk holds now, should the power be cut later.
+    /// Saves the state that a later power cut would leave on the disk.
     pub fn save(&mut self, node: usize) {
         let it = &mut self.nodes[node];
-        it.saved = (it.kitchen.clone(), it.shelf.clone(), it.applied);
+        it.saved = (it.kitchen.clone(), it.archive.clone(), it.applied);
     }
 }
 
-/// The clock of a replica whose leaders send their time.
+/// Creates the clock of a replica that receives the leader's time.
 fn clock_at_start(at: Millis, mono: Millis) -> ReplicatedClock {
     let mut clock = ReplicatedClock::at_start(at, mono);
     clock.leader_sends_its_time();
     clock
 }
 
-/// As `raft::state_machine` has it.
+/// True if a node in charge measured the entry's time, as in `raft::state_machine`.
 fn measures_time(entry: &Entry) -> bool {
     entry.epoch.is_some() || matches!(entry.command, Command::TakeCharge { .. })
 }

@@ -1,23 +1,25 @@
-//! What an outage costs at life speed: the controllers do not hear each other for a while, and what bakes goes on baking.
+//! Measures how many pizzas are lost if the controllers can't communicate for a while. Bakes continue in the meantime. The kitchens run at
+//! real-time speed.
 //!
-//! `cargo test --package brigade-simulation --test simulation -- --ignored --nocapture outages` prints the table of docs/RELIABILITY.md.
+//! `cargo test --package brigade-simulation --test simulation -- --ignored --nocapture outages` prints the table in
+//! docs/develop/reliability.md.
 
 use brigade_kitchen::{Millis, OrderStatus, Rules};
 
 use crate::agenda::Event;
 use crate::run::Simulation;
 
-/// How many kitchens each figure is made of, unless SEEDS says otherwise.
+/// Number of simulated kitchens for each figure, unless SEEDS is set.
 const KITCHENS: u64 = 100;
 
-/// What became of the pizzas of some kitchens.
+/// Total number of pizzas lost in the simulated kitchens.
 #[derive(Default)]
 struct Cost {
-    /// Thrown away and made again.
+    /// Discarded and remade.
     remade: u32,
     /// Burnt in their ovens.
     burnt: usize,
-    /// Burnt, and handed out.
+    /// Burnt and served.
     served: usize,
 }
 
@@ -28,10 +30,10 @@ fn cost(seeds: u64, rules: Rules, span_ms: Millis) -> Cost {
         if span_ms > 0 {
             sim.agenda.at(480_000 + seed * 1_777 % 180_000, Event::Outage(span_ms));
         }
-        sim.play();
-        let node = sim.in_charge().expect("somebody is in charge in the end");
-        let shelf = &sim.nodes[node].shelf;
-        let ended = sim.orders.iter().filter_map(|o| brigade_kitchen::placing::archived_order(shelf, &o.new.id));
+        sim.run_to_end();
+        let node = sim.in_charge().expect("a node is in charge at the end");
+        let archive = &sim.nodes[node].archive;
+        let ended = sim.orders.iter().filter_map(|o| brigade_kitchen::placing::archived_order(archive, &o.new.id));
         let ready = ended.filter(|a| a.order.status == OrderStatus::Ready).flat_map(|a| a.order.pizzas);
         let is_burnt = |pizza: &String| sim.checks.spoiled.get(pizza).is_some_and(|why| why == "burnt");
         cost.served += ready.map(|pizza| pizza.to_string()).filter(is_burnt).count();
@@ -42,10 +44,10 @@ fn cost(seeds: u64, rules: Rules, span_ms: Millis) -> Cost {
 }
 
 #[test]
-#[ignore = "measures, and passes always: see the head of this file"]
-fn outages_at_life_speed_cost_pizzas() {
+#[ignore = "only prints figures: see the top of this file"]
+fn measure_pizzas_lost_in_outages() {
     let seeds = std::env::var("SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(KITCHENS);
-    println!("{seeds} kitchens each; pizzas by kitchen: made again, burnt in the oven, burnt and served");
+    println!("{seeds} kitchens per row; pizzas per kitchen: remade, burnt in the oven, burnt and served");
     for span_ms in [0, 5_000, 20_000, 60_000, 120_000] {
         for rules in [Rules::RETENTION, Rules::NEWEST] {
             let Cost { remade, burnt, served } = cost(seeds, rules, span_ms);

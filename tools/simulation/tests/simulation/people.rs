@@ -1,4 +1,5 @@
-//! The client who orders and repeats, the cook who answers questions by looking at the world, and the operator.
+//! Simulated people: a client who places orders and retries, a cook who answers questions according to the actual situation, and an
+//! operator.
 
 use brigade_device_sim::sim::Place;
 use brigade_history::DeviceFact;
@@ -12,16 +13,16 @@ use crate::agenda::Event;
 use crate::raft::Purpose;
 use crate::run::Simulation;
 
-/// An order, as its client knows it.
+/// An order, as seen by the client.
 pub struct Placed {
     pub new: NewOrder,
     pub acknowledged: bool,
 }
 
 impl Simulation {
-    /// The client orders, or takes an order back.
+    /// Places a new order, or cancels an existing one.
     pub fn client(&mut self) {
-        // Two thirds of what the line can do.
+        // At this rate, orders use two thirds of the line's capacity.
         let pause_ms = self.chance.between(40_000, 280_000) / self.speed;
         if !self.is_healed {
             self.agenda.at(self.now + pause_ms, Event::Client);
@@ -34,16 +35,16 @@ impl Simulation {
         let items: Vec<RecipeId> = (0..count).map(|_| self.recipes[self.chance.below(recipes)].clone()).collect();
         if self.chance.happens(5_000) {
             return self
-                .order_at_backend(items.iter().map(|r: &RecipeId| r.as_str().parse().expect("an id")).collect());
+                .order_at_backend(items.iter().map(|r: &RecipeId| r.as_str().parse().expect("a valid ID")).collect());
         }
-        let id: OrderId = format!("o{}", self.orders.len()).parse().expect("an id");
+        let id: OrderId = format!("o{}", self.orders.len()).parse().expect("a valid ID");
         let priority = if self.chance.happens(1_000) { 5 } else { 0 };
         let new = NewOrder { id, items, priority, promise_ms: None };
         self.orders.push(Placed { new, acknowledged: false });
         self.place(self.orders.len() - 1);
     }
 
-    /// Sends an order to a replica that believes that it leads; a cut-off one may believe so wrongly.
+    /// Sends an order to a replica that believes it is the leader. A replica that is cut off may be wrong about this.
     pub fn place(&mut self, order: usize) {
         let command = Command::PlaceOrder(self.orders[order].new.clone());
         match self.any_leader() {
@@ -58,24 +59,24 @@ impl Simulation {
         (!nodes.is_empty()).then(|| nodes[self.chance.below(nodes.len())])
     }
 
-    /// The answer to an order. Without one the client asks again, under the same id.
+    /// Handles the reply to an order. If there is none, the client retries with the same order ID.
     pub fn order_answered(&mut self, order: usize, reply: Option<Reply>) {
         match reply {
             Some(Reply::Placed { created, .. }) => {
                 if !created {
-                    self.seen.count("orders that were placed already");
+                    self.seen.count("repeated requests for an existing order");
                 }
                 self.orders[order].acknowledged = true;
-                // A phone without a network shows no answer: its owner asks once more, and by then the order may have ended.
+                // The client may have missed the reply and retry much later, when the order may already have ended.
                 if self.chance.happens(1_000) {
-                    self.seen.count("orders asked again much later");
+                    self.seen.count("order requests repeated much later");
                     let at = self.now + self.chance.between(60_000, 900_000);
                     self.agenda.at(at, Event::Retry { order });
                 }
             }
-            Some(other) => self.fail(format!("order {order} was answered {other:?}")),
+            Some(other) => self.fail(format!("the reply to order {order} was {other:?}")),
             None => {
-                self.seen.count("orders asked again");
+                self.seen.count("order requests repeated");
                 let at = self.now + self.chance.between(100, 1_000);
                 self.agenda.at(at, Event::Retry { order });
             }
@@ -95,13 +96,13 @@ impl Simulation {
         }
     }
 
-    /// The node in charge, where people look.
+    /// Returns the node that is in charge and has a quorum lease.
     pub fn in_charge(&self) -> Option<usize> {
         let serves = |n: &usize| self.nodes[*n].tenure.is_some() && self.quorum_holds(*n);
         (0..self.nodes.len()).find(serves)
     }
 
-    /// The cook answers one question by what is really there.
+    /// Answers one open question according to the actual situation.
     pub fn cook(&mut self) {
         let pause_ms = if self.is_healed { 2_000 } else { self.chance.between(1_000, 40_000) };
         self.agenda.at(self.now + pause_ms, Event::Cook);
@@ -140,12 +141,12 @@ impl Simulation {
             Question::ItemFails { .. } if self.chance.happens(9_000) => Decision::Retry,
             Question::ItemFails { .. } => Decision::GiveUp,
             Question::TwinDevices { device } => {
-                self.pull_a_plug(device);
+                self.unplug_twin(device);
                 Decision::Resolved
             }
             Question::EmergencyStop { .. } => {
                 let all_reset = self.devices.iter().all(|d| !d.knobs.get().estop);
-                // Before that the answer is refused, and the question asked again.
+                // If an emergency stop has not been reset, the answer is refused, and the question is asked again.
                 self.seen.count(if all_reset { "emergency stops confirmed" } else { "emergency stops not yet reset" });
                 Decision::Resolved
             }
@@ -178,11 +179,11 @@ impl Simulation {
         }
     }
 
-    /// The operator interferes with a device or the whole kitchen, and lets go later.
+    /// Performs a random operator action on a device or the whole kitchen. `release_all` reverts holds, drains and maintenance later.
     pub fn operator(&mut self) {
         let at = self.now + self.chance.between(20_000, 120_000);
         self.agenda.at(at, Event::Operator);
-        let Some(node) = self.in_charge().filter(|_| self.climate.every_ms > 0) else { return };
+        let Some(node) = self.in_charge().filter(|_| self.fault_plan.every_ms > 0) else { return };
         let device = self.devices[self.chance.below(self.devices.len())].id.clone();
         let actor = "operator".to_owned();
         let all = [
@@ -208,19 +209,19 @@ impl Simulation {
         self.propose(node, command, None, Purpose::Other);
     }
 
-    /// Somebody sees that a pizza is bad, wherever it is.
+    /// Reports that a random pizza is bad, wherever it is.
     fn bad_pizza(&mut self, node: usize) -> Option<Command> {
         let begun = |p: &&brigade_kitchen::Pizza| p.state != brigade_kitchen::PizzaState::Queued;
         let pizzas: Vec<PizzaId> = self.nodes[node].kitchen.pizzas().filter(begun).map(|p| p.id).collect();
         if pizzas.is_empty() {
             return None;
         }
-        self.seen.count("pizzas called bad");
+        self.seen.count("pizzas reported as bad");
         let pizza = pizzas[self.chance.below(pizzas.len())];
         Some(Command::RemakePizza { pizza, actor: "operator".to_owned(), reason: "wrong topping".to_owned() })
     }
 
-    /// A dish takes a little longer or shorter from now on.
+    /// Slightly changes the preparation and baking times of a random recipe.
     fn changed_recipe(&mut self) -> Command {
         self.seen.count("recipes changed");
         let menu = built_in_menu();
@@ -230,8 +231,8 @@ impl Simulation {
         Command::PutRecipe { recipe }
     }
 
-    /// Everybody lets go: whatever was held, drained or in a technician's hands works again.
-    pub fn let_go(&mut self) {
+    /// Releases all devices and zones that the operator has held, drained or put into maintenance.
+    pub fn release_all(&mut self) {
         let Some(node) = self.in_charge() else { return };
         let idle = |d: &brigade_kitchen::Device| d.lanes.values().all(|l| l.content != Some(Content::Unknown));
         let kitchen = &self.nodes[node].kitchen;

@@ -1,29 +1,31 @@
-//! What is proven over neither runs nor ever starts: whatever makes the kitchen believe that an attempt is over is held against what its
-//! device does. Every later attempt, remake and free lane rests on it.
+//! Checks that an attempt is not running when the log declares it over, and that it never starts again. Later attempts, remakes and the
+//! reuse of lanes depend on this.
 
 use std::collections::BTreeMap;
 
 use brigade_kitchen::{AttemptId, Event};
 
-/// Attempts that are over by the log, with the reason.
+/// Attempts that are over according to the log, with the reason.
 #[derive(Default)]
 pub struct Proofs(BTreeMap<(String, u32), String>);
 
 impl Proofs {
-    /// An entry said something. `runs` tells whether an attempt runs on a device at this moment.
+    /// Handles an event of an entry. `runs` returns true if an attempt is running on a device at this moment.
     pub fn note(&mut self, event: &Event, runs: impl Fn(&(String, u32)) -> bool) -> Result<(), String> {
         let Event::AttemptEnded { attempt: AttemptId { task, number }, device, outcome } = event else { return Ok(()) };
         let key = (task.to_string(), *number);
         if runs(&key) {
-            return Err(format!("{task}#{number} runs on {device}, and is over by the log: {outcome}"));
+            return Err(format!(
+                "{task}#{number} is running on {device}, but has ended according to the log: {outcome}"
+            ));
         }
         self.0.insert(key, outcome.clone());
         Ok(())
     }
 
-    /// A device starts an attempt.
+    /// Checks that an attempt may start on a device.
     pub fn may_start(&self, key: &(String, u32)) -> Result<(), String> {
         let over = self.0.get(key);
-        over.map_or(Ok(()), |why| Err(format!("{}#{} starts after it was over by the log: {why}", key.0, key.1)))
+        over.map_or(Ok(()), |why| Err(format!("{}#{} started after its end according to the log: {why}", key.0, key.1)))
     }
 }

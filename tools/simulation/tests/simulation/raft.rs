@@ -1,8 +1,8 @@
-//! The replicas' consensus, as far as anybody above it can see: one log, one leader in a term, a majority that commits.
+//! Consensus between the replicas, as seen by the code above Raft: one log, one leader per term, and commits by a majority.
 //!
-//! What it keeps of Raft: a commit needs a majority; a leader that is cut off is not told; what it proposed and did not commit is
-//! committed by the next leader or lost, a prefix of it; no error proves that an entry was not applied. What it leaves to the real
-//! replicas in tests/storage, tests/chaos and tests/power: votes, disks and wires.
+//! The model has these properties of Raft: A commit needs a majority. A disconnected leader still believes that it is the leader. The next
+//! leader commits a prefix of the previous leader's uncommitted proposals, and the others are lost. An error never proves that an entry
+//! was not applied. Votes, disks and networks are tested with real replicas in crates/replica/tests/storage, tests/chaos and tests/power.
 
 use std::collections::VecDeque;
 
@@ -11,75 +11,75 @@ use brigade_kitchen::{Command, Entry, Epoch, Millis, Reply};
 use crate::agenda::Event;
 use crate::run::Simulation;
 
-/// How often replicas look at each other.
+/// Interval at which replicas check the leader.
 pub const WATCH_MS: Millis = 50;
 
-/// How long a proposer waits before it calls the outcome unknown.
+/// Time after which a proposer stops waiting, and the outcome is considered unknown.
 const PROPOSE_LIMIT_MS: Millis = 3_000;
 
-/// The smallest election timeout: also the age up to which an acknowledgement of a majority is a quorum lease.
+/// Minimum election timeout. The quorum lease expires this long after the last acknowledgement by a majority.
 pub const QUORUM_LEASE_MS: Millis = 150;
 
-/// What a proposer wants to know of its proposal.
+/// Purpose of a proposal. It determines how the reply is handled.
 #[derive(Clone, Debug)]
 pub enum Purpose {
-    /// To be in charge.
+    /// Take charge.
     Charge,
-    /// What a device said.
+    /// Record a device's report.
     Report(Command),
-    /// What the monitor saw of a device.
+    /// Record that a device is lost, or has returned.
     Judgement(brigade_kitchen::DeviceId),
-    /// Deadlines.
+    /// Record that deadlines have passed.
     Deadlines,
-    /// A client's order, by its position.
+    /// Place a client's order, which is identified by its index.
     Order(usize),
-    /// Nothing: it comes up again by itself.
+    /// Anything that needs no reply, because it is proposed again if necessary.
     Other,
 }
 
-/// An entry that is not committed yet.
+/// An entry that is not yet committed.
 #[derive(Clone, Debug)]
 pub struct Proposal {
     id: u64,
     node: usize,
-    life: u32,
+    process: u32,
     term: u64,
     entry: Entry,
 }
 
-/// An entry of the log, with the proposal that it came from.
+/// A log entry, with the number of the proposal that created it.
 pub struct Logged {
     pub entry: Entry,
     pub proposal: u64,
 }
 
-/// The cluster.
+/// State of the cluster.
 #[derive(Default)]
 pub struct Raft {
     pub log: Vec<Logged>,
     pub term: u64,
     pub leader: Option<usize>,
-    /// Who took charge last, and when.
-    pub charged: Option<(usize, Millis)>,
+    /// The node that last took charge, and the time when it did.
+    pub last_in_charge: Option<(usize, Millis)>,
     pending: VecDeque<Proposal>,
     waiting: std::collections::BTreeMap<u64, (usize, u32, Purpose)>,
     proposals: u64,
     committed_at: Millis,
-    /// Until then disks are slow, and what is proposed takes its time.
+    /// End of a period with slow disks, during which commits take longer.
     pub slow_until: Millis,
     silent_since: Option<Millis>,
     patience_ms: Millis,
 }
 
 impl Raft {
-    /// True if this node proposed it, in this life, and waits for the answer.
-    pub fn is_waited_for(&self, proposal: u64, node: usize, life: u32) -> bool {
-        self.waiting.get(&proposal).is_some_and(|(proposer, its, _)| (*proposer, *its) == (node, life))
+    /// True if the given process of the node made the proposal and is still waiting for the reply.
+    pub fn is_waited_for(&self, proposal: u64, node: usize, process: u32) -> bool {
+        self.waiting.get(&proposal).is_some_and(|(proposer, its, _)| (*proposer, *its) == (node, process))
     }
 }
 
 impl Simulation {
-    /// Nodes that hear each other.
+    /// Returns the nodes that can reach each other.
     fn connected(&self) -> Vec<usize> {
         (0..self.nodes.len()).filter(|n| self.nodes[*n].hears_peers(self.now)).collect()
     }
@@ -88,25 +88,26 @@ impl Simulation {
         2 * nodes.len() > self.nodes.len()
     }
 
-    fn leader_is_well(&self) -> bool {
+    fn leader_is_healthy(&self) -> bool {
         let connected = self.connected();
-        // A restarted leader asks for votes like everybody else.
+        // A restarted leader has lost its leadership and must be elected again.
         let leads = |l: usize| connected.contains(&l) && self.nodes[l].leading_term == Some(self.raft.term);
         self.raft.leader.is_some_and(leads) && self.is_majority(&connected)
     }
 
-    /// Looks after leadership: acknowledgements, elections, and who learns of them.
+    /// Checks the leader: renews its quorum lease, holds elections, and informs nodes about a new leader.
     pub fn raft_watch(&mut self) {
         self.agenda.at(self.now + WATCH_MS, Event::RaftWatch);
         let connected = self.connected();
-        if self.leader_is_well() {
+        if self.leader_is_healthy() {
             self.raft.silent_since = None;
-            let leader = self.raft.leader.expect("it is well");
+            let leader = self.raft.leader.expect("a healthy cluster has a leader");
             self.nodes[leader].acked_at = self.now;
             self.send_time(leader, &connected);
         } else if self.raft.silent_since.is_none() {
             self.raft.silent_since = Some(self.now);
-            // A restarted voter remembers no lease and lets another one lead at once; so do voters that believe the leader's process dead.
+            // The lease does not always delay an election: restarted voters no longer know about it, and others may consider the leader
+            // dead.
             let at_once = self.chance.happens(5_000);
             self.raft.patience_ms = self.chance.between(if at_once { 0 } else { QUORUM_LEASE_MS }, 500);
         } else if self.raft.silent_since.is_some_and(|at| at + self.raft.patience_ms <= self.now) {
@@ -117,13 +118,13 @@ impl Simulation {
         }
     }
 
-    /// A heartbeat carries the leader's time.
+    /// Sends the leader's time to the followers, as heartbeats do.
     fn send_time(&mut self, leader: usize, connected: &[usize]) {
         let is_measured = self.nodes[leader].kitchen_clock.anchor().measured;
         let time = self.kitchen_now(leader);
         for follower in connected.iter().copied().filter(|node| is_measured && *node != leader) {
             let mono = self.mono(follower);
-            self.nodes[follower].kitchen_clock.hear_leader(time, mono);
+            self.nodes[follower].kitchen_clock.follow_leader_time(time, mono);
         }
     }
 
@@ -138,18 +139,18 @@ impl Simulation {
             self.try_to_take_charge(node);
         }
         if self.nodes[node].applied < self.raft.log.len() as u64 && self.raft.leader != Some(node) {
-            let (at, life) = (self.now + self.chance.between(0, 8), self.nodes[node].life);
-            self.agenda.at(at, Event::Apply { node, life });
+            let (at, process) = (self.now + self.chance.between(0, 8), self.nodes[node].process);
+            self.agenda.at(at, Event::Apply { node, process });
         }
     }
 
-    /// Another node leads, if a majority hears each other.
-    pub fn elect(&mut self, but_not: Option<usize>) {
+    /// Elects a random leader other than `except`, if a majority is connected.
+    pub fn elect(&mut self, except: Option<usize>) {
         let connected = self.connected();
         if !self.is_majority(&connected) {
             return;
         }
-        let candidates: Vec<usize> = connected.into_iter().filter(|n| Some(*n) != but_not).collect();
+        let candidates: Vec<usize> = connected.into_iter().filter(|n| Some(*n) != except).collect();
         let leader = candidates[self.chance.below(candidates.len())];
         self.raft.term += 1;
         self.raft.leader = Some(leader);
@@ -164,7 +165,7 @@ impl Simulation {
         self.try_to_take_charge(leader);
     }
 
-    /// What the last leader did not commit: a prefix of it is in the next one's log.
+    /// Decides on the previous leader's uncommitted proposals: the next leader commits a random prefix, and the others are lost.
     fn settle_pending(&mut self) {
         let kept = self.chance.below(self.raft.pending.len() + 1);
         let pending: Vec<Proposal> = self.raft.pending.drain(..).collect();
@@ -178,11 +179,11 @@ impl Simulation {
         }
     }
 
-    /// A node proposes something. The answer comes to `answered`.
+    /// Proposes a command for a node. The reply is passed to `answered`.
     pub fn propose(&mut self, node: usize, command: Command, epoch: Option<Epoch>, purpose: Purpose) {
         self.raft.proposals += 1;
-        let (id, life) = (self.raft.proposals, self.nodes[node].life);
-        self.raft.waiting.insert(id, (node, life, purpose));
+        let (id, process) = (self.raft.proposals, self.nodes[node].process);
+        self.raft.waiting.insert(id, (node, process, purpose));
         let Some(term) = self.nodes[node].leading_term else {
             return self.agenda.at(self.now, Event::GiveUp { proposal: id });
         };
@@ -191,7 +192,7 @@ impl Simulation {
             return;
         }
         let entry = Entry { at: self.kitchen_now(node), wall: self.wall(node), epoch, asked: None, command };
-        self.raft.pending.push_back(Proposal { id, node, life, term, entry });
+        self.raft.pending.push_back(Proposal { id, node, process, term, entry });
         let latency_ms = match (self.now < self.raft.slow_until, self.chance.happens(50)) {
             (true, _) => self.chance.between(400, 2_500),
             (false, true) => self.chance.between(20, 400),
@@ -201,40 +202,40 @@ impl Simulation {
         self.agenda.at(self.raft.committed_at, Event::Commit { proposal: id });
     }
 
-    /// A majority has stored a proposal, if its leader still leads and is well. The order is the order of proposing.
+    /// Commits all proposals up to this one, in their original order, if the leader that made them still leads a majority.
     pub fn commit(&mut self, id: u64) {
         let Some(first) = self.raft.pending.front() else { return };
         if first.id > id {
             return;
         }
-        let (node, life, term) = (first.node, first.life, first.term);
-        let leads = self.raft.leader == Some(node) && term == self.raft.term && self.nodes[node].life == life;
-        if !leads || !self.leader_is_well() {
+        let (node, process, term) = (first.node, first.process, first.term);
+        let leads = self.raft.leader == Some(node) && term == self.raft.term && self.nodes[node].process == process;
+        if !leads || !self.leader_is_healthy() {
             return self.agenda.at(self.now + WATCH_MS, Event::Commit { proposal: id });
         }
         while self.raft.pending.front().is_some_and(|p| p.id <= id) {
-            let proposal = self.raft.pending.pop_front().expect("it is there");
+            let proposal = self.raft.pending.pop_front().expect("the queue has a first proposal");
             self.raft.log.push(Logged { entry: proposal.entry, proposal: proposal.id });
         }
         self.apply_all(node);
         for follower in self.connected().into_iter().filter(|n| *n != node) {
-            let (at, life) = (self.now + self.chance.between(0, 8), self.nodes[follower].life);
-            self.agenda.at(at, Event::Apply { node: follower, life });
+            let (at, process) = (self.now + self.chance.between(0, 8), self.nodes[follower].process);
+            self.agenda.at(at, Event::Apply { node: follower, process });
         }
     }
 
-    /// Who proposed an entry gets its reply when its own replica has applied it.
+    /// Passes the reply to the node that made the proposal, as soon as this node has applied the entry itself.
     pub fn reply_to_proposer(&mut self, node: usize, proposal: u64, reply: &Reply) {
-        if self.raft.is_waited_for(proposal, node, self.nodes[node].life) {
-            let (_, _, purpose) = self.raft.waiting.remove(&proposal).expect("it is there");
+        if self.raft.is_waited_for(proposal, node, self.nodes[node].process) {
+            let (_, _, purpose) = self.raft.waiting.remove(&proposal).expect("a reply is awaited");
             self.answered(node, purpose, Some(reply.clone()));
         }
     }
 
-    /// The proposer's patience is over: the outcome is unknown.
+    /// Ends the wait for a reply. The outcome of the proposal is then unknown.
     pub fn give_up(&mut self, proposal: u64) {
-        let Some((node, life, purpose)) = self.raft.waiting.remove(&proposal) else { return };
-        if self.nodes[node].life == life && self.nodes[node].is_up {
+        let Some((node, process, purpose)) = self.raft.waiting.remove(&proposal) else { return };
+        if self.nodes[node].process == process && self.nodes[node].is_up {
             self.answered(node, purpose, None);
         } else if let Purpose::Order(order) = purpose {
             self.order_answered(order, None);

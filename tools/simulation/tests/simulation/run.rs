@@ -1,6 +1,7 @@
-//! One run: three controllers, two brokers, a line of devices, people, and a storm, in virtual time, from one seed.
+//! One run in virtual time: three controllers, one to three brokers, a line of devices, people, and random faults.
 //!
-//! No socket, thread or real clock. One seed decides everything: the same seed gives the same trace, byte for byte.
+//! There are no sockets, threads or real clocks. Everything is derived from the seed, so the same seed produces the same trace, byte for
+//! byte.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -13,7 +14,7 @@ use brigade_kitchen::{Command, DeviceKind, Entry, Millis, RecipeId, Rules};
 use crate::agenda::{Agenda, Event};
 use crate::ambush::Ambush;
 use crate::backend::Backend;
-use crate::bus::{Broker, Letter, Weather};
+use crate::bus::{Broker, NetworkFaults, Packet};
 use crate::chance::Chance;
 use crate::checks::Checks;
 use crate::clock::Clock;
@@ -21,39 +22,39 @@ use crate::node::Node;
 use crate::people::Placed;
 use crate::raft::{Purpose, Raft};
 use crate::seen::Seen;
-use crate::storm::Climate;
+use crate::storm::FaultPlan;
 use crate::trace::Trace;
 
-/// How long it storms, in virtual milliseconds.
+/// Duration of the fault phase, in virtual milliseconds.
 const STORM_MS: Millis = 16 * 60_000;
 
-/// How long everything may take to end once all is well.
+/// Maximum time for all work to finish after the faults have been repaired.
 const CALM_MS: Millis = 40 * 60_000;
 
-/// When replicas write down what a power cut would leave of their state.
+/// Interval at which one replica saves the state that a later power cut would leave on its disk.
 const SAVE_MS: Millis = 30_000;
 
-/// Everything.
+/// The state of a simulation.
 pub struct Simulation {
     pub now: Millis,
     pub chance: Chance,
     pub agenda: Agenda,
     pub brokers: Vec<Broker>,
-    pub weather: Weather,
+    pub network_faults: NetworkFaults,
     pub raft: Raft,
     pub nodes: Vec<Node>,
     pub devices: Vec<crate::device::SimDevice>,
     pub world: Arc<World>,
-    pub wills: BTreeMap<u64, (usize, u32, Rc<Letter>)>,
+    pub wills: BTreeMap<u64, (usize, u32, Rc<Packet>)>,
     pub orders: Vec<Placed>,
     pub backend: Backend,
     pub recipes: Vec<RecipeId>,
-    /// How many times as fast as life recipes are; the devices' rules are as they are.
+    /// Speed factor for recipes (4 = four times real time). The devices' own timings are not scaled.
     pub speed: u64,
-    pub climate: Climate,
+    pub fault_plan: FaultPlan,
     pub ambush: Option<Ambush>,
-    /// The one of two devices with one id whose plug was pulled: it gets no power any more.
-    pub pulled: Option<usize>,
+    /// The device that was unplugged because another device had the same ID. It is never powered up again.
+    pub unplugged: Option<usize>,
     pub is_healed: bool,
     pub links: u64,
     pub tenures: u64,
@@ -64,32 +65,32 @@ pub struct Simulation {
     saved_at: Millis,
 }
 
-/// How a run ended.
+/// Result of a run.
 pub struct Outcome {
     pub seed: u64,
     pub failure: Option<String>,
     pub seen: Seen,
     pub trace: Trace,
-    /// How much kitchen time passed.
+    /// Virtual time that passed.
     pub virtual_ms: Millis,
 }
 
-/// Runs a seed. With `is_shown` the trace is kept.
+/// Runs the simulation with the given seed. Records the trace if `is_shown`.
 pub fn run(seed: u64, is_shown: bool) -> Outcome {
     let mut sim = Simulation::new(seed, is_shown, None);
-    sim.play();
+    sim.run_to_end();
     Outcome { seed, failure: sim.failure, seen: sim.seen, trace: sim.trace, virtual_ms: sim.now }
 }
 
-/// The entries that a seed's replicas apply, in order.
+/// Runs the simulation with the given seed, and returns its log: the entries that the replicas apply, in order.
 pub fn log_of(seed: u64) -> Vec<Entry> {
     let mut sim = Simulation::new(seed, false, None);
-    sim.play();
+    sim.run_to_end();
     assert_eq!(sim.failure, None);
     sim.raft.log.into_iter().map(|logged| logged.entry).collect()
 }
 
-/// The demo's line.
+/// The devices of the demo kitchen.
 pub const LINE: [(&str, DeviceKind, Option<&str>, u8); 11] = [
     ("robot1", DeviceKind::BeforeOven, None, 1),
     ("robot2", DeviceKind::BeforeOven, None, 1),
@@ -105,24 +106,25 @@ pub const LINE: [(&str, DeviceKind, Option<&str>, u8); 11] = [
 ];
 
 fn clock(chance: &mut Chance) -> Clock {
-    Clock { offset_ms: chance.between(1_000, 1_000_000_000), pace: chance.between(995_000, 1_005_000) }
+    Clock { offset_ms: chance.between(1_000, 1_000_000_000), speed_ppm: chance.between(995_000, 1_005_000) }
 }
 
 impl Simulation {
-    /// A kitchen as the seed draws it; at life speed, without a storm, and by these rules, where they are given.
+    /// Creates a kitchen whose properties are derived from the seed. If `calm` is given, the kitchen uses that rules version, runs at
+    /// real-time speed and has no faults.
     pub fn new(seed: u64, is_shown: bool, calm: Option<Rules>) -> Self {
         let mut chance = Chance::new(seed);
         let brokers = 1 + chance.below(3);
-        let drawn = [1, 2, 4, 8][chance.below(4)];
-        let speed = if calm.is_some() { 1 } else { drawn };
-        // Some kitchens are upgraded while it storms.
-        let drawn = if chance.happens(2_500) { Rules::FIRST } else { Rules::NEWEST };
-        let knows = calm.unwrap_or(drawn);
+        let choice = [1, 2, 4, 8][chance.below(4)];
+        let speed = if calm.is_some() { 1 } else { choice };
+        // Some kitchens start with an old rules version, and are upgraded during the fault phase.
+        let choice = if chance.happens(2_500) { Rules::FIRST } else { Rules::NEWEST };
+        let knows = calm.unwrap_or(choice);
         let nodes = (0..3).map(|_| Node::new(brokers, clock(&mut chance), knows)).collect();
         let mut device = |&(id, kind, stage, lanes): &(&str, DeviceKind, Option<&str>, u8)| {
             crate::device::SimDevice::new(id, kind, stage, lanes, clock(&mut chance))
         };
-        // The last one is the twin of a camera, in a cupboard.
+        // The last device is a spare camera with the same ID as another camera. It has no power at first.
         let devices = LINE.iter().chain([&LINE[8]]).map(&mut device).collect();
         let backend = Backend::new(clock(&mut chance));
         let mut sim = Self {
@@ -130,7 +132,7 @@ impl Simulation {
             chance,
             agenda: Agenda::default(),
             brokers: (0..brokers).map(|_| Broker::default()).collect(),
-            weather: Weather::default(),
+            network_faults: NetworkFaults::default(),
             raft: Raft::default(),
             nodes,
             devices,
@@ -140,9 +142,9 @@ impl Simulation {
             backend,
             recipes: Vec::new(),
             speed,
-            climate: Climate { every_ms: 0, groups: [false; 6] },
+            fault_plan: FaultPlan { every_ms: 0, groups: [false; 6] },
             ambush: None,
-            pulled: None,
+            unplugged: None,
             is_healed: false,
             links: 0,
             tenures: 0,
@@ -152,8 +154,8 @@ impl Simulation {
             failure: None,
             saved_at: 0,
         };
-        let climate = Climate::drawn(&mut sim);
-        sim.climate = if calm.is_some() { sim.climate } else { climate };
+        let fault_plan = FaultPlan::random(&mut sim);
+        sim.fault_plan = if calm.is_some() { sim.fault_plan } else { fault_plan };
         sim.open();
         sim
     }
@@ -161,7 +163,7 @@ impl Simulation {
     fn open(&mut self) {
         for node in 0..self.nodes.len() {
             for broker in 0..self.brokers.len() {
-                self.agenda.at(5, Event::NodeConnects { node, life: 0, broker });
+                self.agenda.at(5, Event::NodeConnects { node, process: 0, broker });
             }
         }
         self.agenda.at(10, Event::RaftWatch);
@@ -169,10 +171,10 @@ impl Simulation {
             self.power_up(device);
         }
         self.elect(None);
-        let leader = self.raft.leader.expect("everybody hears everybody");
+        let leader = self.raft.leader.expect("all nodes are connected");
         let speed = self.speed;
         let n_minus_one = [NMinusOne::Off, NMinusOne::Shelf, NMinusOne::Strict][self.chance.below(3)];
-        let shelf = self.chance.happens(5_000).then(|| ("shelf1".parse().expect("an id"), 2));
+        let shelf = self.chance.happens(5_000).then(|| ("shelf1".parse().expect("a valid ID"), 2));
         let shelves = shelf.into_iter().collect();
         let settings = Settings { quarantine_ms: 20_000, n_minus_one, shelves, ..Settings::default() };
         self.propose(leader, Command::Configure { settings }, None, Purpose::Other);
@@ -180,26 +182,26 @@ impl Simulation {
             self.recipes.push(recipe.id.clone());
             self.propose(leader, Command::PutRecipe { recipe: recipe.sped_up(speed) }, None, Purpose::Other);
         }
-        self.agenda.at(1_000, Event::BackendLooks);
+        self.agenda.at(1_000, Event::BackendTick);
         self.agenda.at(3_000, Event::Client);
         self.agenda.at(5_000, Event::Cook);
         self.agenda.at(60_000, Event::Operator);
-        self.agenda.at(15_000, Event::Breaks);
+        self.agenda.at(15_000, Event::InjectFault);
         self.agenda.at(STORM_MS, Event::Heal);
     }
 
-    /// Something must never happen and did. The first one is told.
+    /// Fails the run. Only the first reason is reported.
     pub fn fail(&mut self, why: String) {
         self.trace.note(|| format!("FAILED: {why}"));
         self.failure.get_or_insert(why);
     }
 
-    pub fn play(&mut self) {
+    pub fn run_to_end(&mut self) {
         while self.failure.is_none() {
             let Some((at, event)) = self.agenda.next() else { break };
             self.now = at;
             self.trace.now = at;
-            self.happen(event);
+            self.handle_event(event);
             self.save_now_and_then();
             if self.is_over() {
                 self.check_record();
@@ -208,7 +210,7 @@ impl Simulation {
             }
             if self.now > STORM_MS + CALM_MS {
                 self.judge();
-                self.fail("it never came to an end".to_owned());
+                self.fail("not all orders ended in time".to_owned());
             }
         }
     }
@@ -219,12 +221,12 @@ impl Simulation {
             let node = self.chance.below(self.nodes.len());
             self.save(node);
             if self.is_healed {
-                self.let_go();
+                self.release_all();
             }
         }
     }
 
-    /// All orders have ended, nothing is in doubt, and nobody is asked anything.
+    /// True once all orders and attempts have ended and all questions are answered.
     fn is_over(&self) -> bool {
         let Some(node) = self.in_charge().filter(|_| self.is_healed) else { return false };
         let kitchen = &self.nodes[node].kitchen;
@@ -237,43 +239,44 @@ impl Simulation {
             && self.nodes[node].applied == self.raft.log.len() as u64
     }
 
-    /// The node that an event is for, with the life that it was for.
+    /// Returns the node that an event concerns. If a restart of the node invalidates the event, also returns the number of the process that
+    /// the event belongs to.
     fn node_of(event: &Event) -> Option<(usize, Option<u32>)> {
         match event {
             Event::ToNode { node, .. } | Event::NodeLinkDies { node, .. } | Event::BackendAnswers { node, .. } => {
                 Some((*node, None))
             }
-            Event::NodeConnects { node, life, .. }
-            | Event::Tick { node, life, .. }
-            | Event::AskBackend { node, life, .. }
-            | Event::Deadline { node, life, .. }
-            | Event::Apply { node, life } => Some((*node, Some(*life))),
+            Event::NodeConnects { node, process, .. }
+            | Event::Tick { node, process, .. }
+            | Event::AskBackend { node, process, .. }
+            | Event::Deadline { node, process, .. }
+            | Event::Apply { node, process } => Some((*node, Some(*process))),
             _ => None,
         }
     }
 
-    fn happen(&mut self, event: Event) {
-        if let Some((node, life)) = Self::node_of(&event) {
+    fn handle_event(&mut self, event: Event) {
+        if let Some((node, process)) = Self::node_of(&event) {
             let it = &self.nodes[node];
-            if !it.is_up || life.is_some_and(|life| life != it.life) {
+            if !it.is_up || process.is_some_and(|process| process != it.process) {
                 return;
             }
             if it.paused_until > self.now {
-                // A frozen process finds it when it wakes.
+                // A frozen process handles the event when it resumes.
                 return self.agenda.at(it.paused_until, event);
             }
         }
         match event {
-            Event::AtBroker { broker, life, letter } | Event::Will { broker, life, letter } => {
-                self.at_broker(broker, life, letter);
+            Event::AtBroker { broker, process, packet } | Event::Will { broker, process, packet } => {
+                self.at_broker(broker, process, packet);
             }
-            Event::ToNode { node, broker, connection, letter, retained } => {
+            Event::ToNode { node, broker, connection, packet, retained } => {
                 if self.nodes[node].connections[broker] == Some(connection) {
-                    self.node_hears(node, broker, &letter, retained);
+                    self.node_receives(node, broker, &packet, retained);
                 }
             }
-            Event::ToDevice { device, connection, letter, retained } => {
-                self.device_hears(device, connection, &letter, retained);
+            Event::ToDevice { device, connection, packet, retained } => {
+                self.device_receives(device, connection, &packet, retained);
             }
             Event::NodeConnects { node, broker, .. } => self.node_connects(node, broker),
             Event::NodeLinkDies { node, broker, connection } => self.node_link_dies(node, broker, connection),
@@ -283,7 +286,7 @@ impl Simulation {
             Event::AskBackend { node, tenure, .. } => self.ask_backend(node, tenure),
             Event::AtBackend { node, epoch, request } => self.at_backend(node, epoch, &request),
             Event::BackendAnswers { node, epoch, answer } => self.backend_answers(node, epoch, &answer),
-            Event::BackendLooks => self.backend_looks(),
+            Event::BackendTick => self.tick_backend(),
             Event::Deadline { node, token, .. } => self.deadline(node, token),
             Event::Apply { node, .. } => self.apply_if_heard(node),
             Event::Commit { proposal } => self.commit(proposal),
@@ -293,9 +296,9 @@ impl Simulation {
             Event::Retry { order } => self.place(order),
             Event::Cook => self.cook(),
             Event::Operator => self.operator(),
-            Event::Breaks => self.breaks(),
+            Event::InjectFault => self.inject_fault(),
             Event::Outage(span_ms) => self.cut_all_links(span_ms),
-            Event::Mended(fault) => self.mended(fault),
+            Event::Repaired(fault) => self.repair(fault),
             Event::Heal => self.heal(),
         }
     }

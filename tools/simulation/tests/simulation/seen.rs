@@ -1,15 +1,15 @@
-//! What a run came upon: a run that claims to prove something must have met it.
+//! Counts the events of a run, so that a test can verify that the intended faults occurred.
 
 use std::collections::BTreeMap;
 
 use brigade_device::Notice;
 
-/// How often each kind of thing was seen.
+/// Number of occurrences of each kind of event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Seen(pub BTreeMap<String, u64>);
 
 impl Seen {
-    /// One more.
+    /// Counts one event.
     pub fn count(&mut self, what: &str) {
         match self.0.get_mut(what) {
             Some(times) => *times += 1,
@@ -17,7 +17,7 @@ impl Seen {
         }
     }
 
-    /// What a session did with an instruction.
+    /// Counts a decision of a device's session.
     pub fn notice(&mut self, notice: &Notice) {
         match notice {
             Notice::Instructed { .. } | Notice::Fenced { .. } | Notice::Leased { .. } => {}
@@ -26,7 +26,7 @@ impl Seen {
         }
     }
 
-    /// Something physical.
+    /// Counts a physical event.
     pub fn physical(&mut self, event: &str, code: Option<&str>) {
         match (event, code) {
             ("failed", Some(code)) => self.count(&format!("failed {code}")),
@@ -36,7 +36,7 @@ impl Seen {
         }
     }
 
-    /// Adds what another run has seen.
+    /// Adds the counts of another run.
     pub fn add(&mut self, other: &Self) {
         for (what, times) in &other.0 {
             *self.0.entry(what.clone()).or_default() += times;

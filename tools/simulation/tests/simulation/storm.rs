@@ -1,49 +1,49 @@
-//! What breaks, how badly and for how long: drawn from the seed, so that some runs are calm and some are not.
+//! Random faults. The seed determines their kind, frequency and duration, so some runs have many faults and some have none.
 
 use brigade_device_sim::sim::Faults;
 use brigade_kitchen::Millis;
 
 use crate::agenda::Event;
-use crate::bus::Weather;
+use crate::bus::NetworkFaults;
 use crate::run::{LINE, Simulation};
 
-/// Something that is broken and will be mended.
+/// A fault that is repaired later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// A controller is dead.
+    /// A controller process is dead.
     Dead(usize),
-    /// A controller does not hear the others.
+    /// A controller can't communicate with the other controllers.
     NoPeers(usize),
-    /// A controller and a broker do not hear each other.
+    /// A controller and a broker can't communicate.
     NoBroker(usize, usize),
-    /// A broker is dead, and what it knew is gone.
+    /// A broker is dead, and its retained messages are lost.
     BrokerDead(usize),
     /// A device has no power.
     NoPower(usize),
-    /// A device and its broker do not hear each other, and nobody tells them.
+    /// A device and its broker can't communicate, but the connection stays open.
     Cut(usize),
-    /// A device hears, and nobody hears it.
+    /// A device's outgoing messages are lost. It still receives messages.
     Mute(usize),
     /// The emergency stop of a device is pressed.
     Stopped(usize),
-    /// A device works badly.
+    /// A device has simulated faults, such as tasks that hang or fail.
     Bad(usize),
-    /// Letters are lost, doubled, delayed and reordered.
-    Weather,
+    /// Messages are lost, duplicated, delayed and reordered.
+    NetworkFaults,
 }
 
-/// How stormy a run is.
+/// Frequency and kinds of faults in a run.
 #[derive(Clone, Copy, Debug)]
-pub struct Climate {
-    /// Mean time between two faults, in milliseconds; 0 for none at all.
+pub struct FaultPlan {
+    /// Approximate mean time between two faults, in milliseconds. 0 disables faults.
     pub every_ms: Millis,
-    /// Which groups of faults there are: controllers, brokers, devices, wires, ambushes, outages.
+    /// Enabled groups of faults: controllers, brokers, devices, network, ambushes, outages.
     pub groups: [bool; 6],
 }
 
-impl Climate {
-    /// The climate of a run.
-    pub fn drawn(sim: &mut Simulation) -> Self {
+impl FaultPlan {
+    /// Chooses the frequency and kinds of faults at random.
+    pub fn random(sim: &mut Simulation) -> Self {
         let every_ms = [0, 60_000, 25_000, 10_000, 5_000][sim.chance.below(5)];
         let mut groups = [false; 6];
         groups.iter_mut().for_each(|g| *g = sim.chance.happens(7_000));
@@ -52,14 +52,14 @@ impl Climate {
 }
 
 impl Simulation {
-    /// The next fault.
-    pub fn breaks(&mut self) {
-        if self.is_healed || self.climate.every_ms == 0 {
+    /// Injects a random fault, and schedules the next one.
+    pub fn inject_fault(&mut self) {
+        if self.is_healed || self.fault_plan.every_ms == 0 {
             return;
         }
-        let at = self.now + self.chance.between(self.climate.every_ms / 4, 2 * self.climate.every_ms);
-        self.agenda.at(at, Event::Breaks);
-        let groups: Vec<usize> = (0..6).filter(|g| self.climate.groups[*g]).collect();
+        let at = self.now + self.chance.between(self.fault_plan.every_ms / 4, 2 * self.fault_plan.every_ms);
+        self.agenda.at(at, Event::InjectFault);
+        let groups: Vec<usize> = (0..6).filter(|g| self.fault_plan.groups[*g]).collect();
         if groups.is_empty() {
             return;
         }
@@ -67,16 +67,16 @@ impl Simulation {
             0 => self.break_controller(),
             1 => self.break_broker(),
             2 => self.break_device(),
-            3 => self.break_wires(),
-            4 => self.lay_ambush(),
+            3 => self.degrade_network(),
+            4 => self.set_ambush(),
             _ => self.begin_outage(),
         }
     }
 
-    pub fn mend_later(&mut self, fault: Fault, from_ms: Millis, to_ms: Millis) {
+    pub fn repair_later(&mut self, fault: Fault, from_ms: Millis, to_ms: Millis) {
         let span_ms = self.chance.between(from_ms, to_ms);
         self.trace.note(|| format!("!! {fault:?} for {span_ms} ms"));
-        self.agenda.at(self.now + span_ms, Event::Mended(fault));
+        self.agenda.at(self.now + span_ms, Event::Repaired(fault));
     }
 
     fn break_controller(&mut self) {
@@ -89,13 +89,13 @@ impl Simulation {
                 let power_cut = self.chance.happens(3_000);
                 self.seen.count(if self.raft.leader == Some(node) { "leaders killed" } else { "followers killed" });
                 self.crash(node, power_cut);
-                self.mend_later(Fault::Dead(node), 500, 20_000);
+                self.repair_later(Fault::Dead(node), 500, 20_000);
             }
             2 => {
                 self.seen.count("all controllers killed");
                 for node in 0..self.nodes.len() {
                     self.crash(node, true);
-                    self.mend_later(Fault::Dead(node), 1_000, 15_000);
+                    self.repair_later(Fault::Dead(node), 1_000, 15_000);
                 }
             }
             3 | 4 => {
@@ -119,7 +119,7 @@ impl Simulation {
         }
     }
 
-    /// No controller can decide for a while, or none can be heard: what bakes goes on baking.
+    /// Starts an outage in which the controllers can't make decisions, or can't be reached. Bakes continue in the meantime.
     fn begin_outage(&mut self) {
         let span_ms = [5_000, 20_000, 60_000, 120_000][self.chance.below(4)];
         let spared = self.chance.below(self.nodes.len());
@@ -137,20 +137,20 @@ impl Simulation {
                 self.seen.count("outages: two controllers dead");
                 for node in others {
                     self.crash(node, false);
-                    self.mend_later(Fault::Dead(node), span_ms, span_ms + 500);
+                    self.repair_later(Fault::Dead(node), span_ms, span_ms + 500);
                 }
             }
             _ => {
                 self.seen.count("outages: no broker");
                 for broker in 0..self.brokers.len() {
                     self.kill_broker(broker);
-                    self.mend_later(Fault::BrokerDead(broker), span_ms, span_ms + 500);
+                    self.repair_later(Fault::BrokerDead(broker), span_ms, span_ms + 500);
                 }
             }
         }
     }
 
-    /// The controllers hear devices and brokers, and not each other.
+    /// Cuts all links between controllers. Devices and brokers remain reachable.
     pub fn cut_all_links(&mut self, span_ms: Millis) {
         (0..self.nodes.len()).for_each(|node| self.cut_from_peers(node, span_ms, span_ms + 500));
     }
@@ -160,40 +160,40 @@ impl Simulation {
         if self.chance.happens(5_000) {
             self.kill_broker(broker);
             self.seen.count("brokers killed");
-            return self.mend_later(Fault::BrokerDead(broker), 200, 20_000);
+            return self.repair_later(Fault::BrokerDead(broker), 200, 20_000);
         }
         let node = self.chance.below(self.nodes.len());
         self.cut_from_broker(node, broker, 500, 30_000);
     }
 
-    /// A controller hears no other one.
+    /// Cuts a controller off from the other controllers.
     pub fn cut_from_peers(&mut self, node: usize, from_ms: Millis, to_ms: Millis) {
         self.nodes[node].cut_from_peers = true;
         self.seen.count("controllers cut off");
-        self.mend_later(Fault::NoPeers(node), from_ms, to_ms);
+        self.repair_later(Fault::NoPeers(node), from_ms, to_ms);
     }
 
-    /// A controller and a broker do not hear each other, and learn of it after a while.
+    /// Cuts the link between a controller and a broker. The controller detects this after 3 s.
     pub fn cut_from_broker(&mut self, node: usize, broker: usize, from_ms: Millis, to_ms: Millis) {
         self.nodes[node].cut_brokers[broker] = true;
         self.seen.count("controllers cut off from a broker");
         if let Some(connection) = self.nodes[node].connections[broker] {
             self.agenda.at(self.now + 3_000, Event::NodeLinkDies { node, broker, connection });
         }
-        self.mend_later(Fault::NoBroker(node, broker), from_ms, to_ms);
+        self.repair_later(Fault::NoBroker(node, broker), from_ms, to_ms);
     }
 
-    /// A device hears nobody, and nobody hears it.
+    /// Cuts a device off from its broker, in both directions.
     pub fn cut_off(&mut self, device: usize, from_ms: Millis, to_ms: Millis) {
         self.devices[device].is_cut = true;
         self.seen.count("devices cut off");
-        self.mend_later(Fault::Cut(device), from_ms, to_ms);
+        self.repair_later(Fault::Cut(device), from_ms, to_ms);
     }
 
-    /// A device stands still in what it does, until its watchdog ends that.
+    /// Makes a device's tasks hang until its watchdog ends them.
     pub fn hang(&mut self, device: usize) {
         self.devices[device].knobs.change(|f| f.stuck = true);
-        self.mend_later(Fault::Bad(device), 20_000, 60_000);
+        self.repair_later(Fault::Bad(device), 20_000, 60_000);
     }
 
     fn break_device(&mut self) {
@@ -202,7 +202,7 @@ impl Simulation {
             0 | 1 => {
                 self.seen.count("devices without power");
                 self.lose_power(device);
-                self.mend_later(Fault::NoPower(device), 300, 60_000);
+                self.repair_later(Fault::NoPower(device), 300, 60_000);
             }
             2 | 3 => {
                 self.cut_off(device, 500, 60_000);
@@ -210,30 +210,30 @@ impl Simulation {
             4 => self.press_stop(device),
             5 => self.plug_in_twin(),
             _ => {
-                let faults = self.bad_habits();
+                let faults = self.random_faults();
                 self.trace.note(|| format!("!! {} {faults:?}", self.devices[device].id));
                 self.devices[device].knobs.change(|f| *f = Faults { estop: f.estop, ..faults });
-                self.seen.count("devices with bad habits");
-                self.mend_later(Fault::Bad(device), 1_000, 90_000);
+                self.seen.count("devices with faults");
+                self.repair_later(Fault::Bad(device), 1_000, 90_000);
             }
         }
     }
 
     pub fn lose_power(&mut self, device: usize) {
-        self.say_will(device);
+        self.schedule_will(device);
         self.power_off(device);
     }
 
-    /// Its broker will notice in a while that its connection is gone.
-    pub fn say_will(&mut self, device: usize) {
+    /// Schedules the publication of a device's will, because the broker detects a broken connection only after a while.
+    pub fn schedule_will(&mut self, device: usize) {
         let will = self.devices[device].connection.and_then(|c| self.wills.remove(&c));
-        if let Some((broker, life, letter)) = will {
+        if let Some((broker, process, packet)) = will {
             let at = self.now + self.chance.between(1, 8_000);
-            self.agenda.at(at, Event::Will { broker, life, letter });
+            self.agenda.at(at, Event::Will { broker, process, packet });
         }
     }
 
-    fn bad_habits(&mut self) -> Faults {
+    fn random_faults(&mut self) -> Faults {
         let mut faults = Faults::default();
         match self.chance.below(8) {
             0 => faults.silent = true,
@@ -248,21 +248,21 @@ impl Simulation {
         faults
     }
 
-    fn break_wires(&mut self) {
+    fn degrade_network(&mut self) {
         let delay_ms_max = [500, 5_000, 60_000][self.chance.below(3)];
-        self.weather = Weather {
+        self.network_faults = NetworkFaults {
             lost: self.chance.between(0, 1_500),
             doubled: self.chance.between(0, 1_500),
             delayed: self.chance.between(0, 2_000),
             delay_ms_max,
         };
-        self.seen.count("spells of bad wires");
-        self.mend_later(Fault::Weather, 1_000, 60_000);
+        self.seen.count("periods with a bad network");
+        self.repair_later(Fault::NetworkFaults, 1_000, 60_000);
     }
 
-    /// Something works again.
-    pub fn mended(&mut self, fault: Fault) {
-        self.trace.note(|| format!("!! {fault:?} is over"));
+    /// Repairs a fault.
+    pub fn repair(&mut self, fault: Fault) {
+        self.trace.note(|| format!("!! {fault:?} ended"));
         match fault {
             Fault::Dead(node) => {
                 self.restart(node);
@@ -282,38 +282,38 @@ impl Simulation {
                 self.devices[device].knobs.change(|f| *f = Faults { estop: f.estop, ..Faults::default() });
                 self.wake_device(device, 1);
             }
-            Fault::Weather => self.weather = Weather::default(),
+            Fault::NetworkFaults => self.network_faults = NetworkFaults::default(),
         }
     }
 
-    /// Who was away for long gets a snapshot instead of the log.
+    /// Sometimes sends a returning replica a snapshot instead of the log entries that it has missed.
     fn maybe_snapshot(&mut self, node: usize) {
         if let Some(leader) = self.raft.leader.filter(|l| *l != node && self.chance.happens(5_000)) {
             self.install_snapshot(node, leader);
         }
     }
 
-    /// Everything is mended, and nothing more breaks.
+    /// Repairs all faults, and prevents new ones.
     pub fn heal(&mut self) {
         self.is_healed = true;
         self.ambush = None;
-        self.trace.note(|| "!! everything heals".to_owned());
+        self.trace.note(|| "!! all faults end".to_owned());
         for node in 0..self.nodes.len() {
             self.nodes[node].stall_ms = 0;
             self.nodes[node].paused_until = self.nodes[node].paused_until.min(self.now);
-            self.mended(Fault::NoPeers(node));
+            self.repair(Fault::NoPeers(node));
             self.restart(node);
             for broker in 0..self.brokers.len() {
-                self.mended(Fault::NoBroker(node, broker));
+                self.repair(Fault::NoBroker(node, broker));
             }
         }
-        (0..self.brokers.len()).for_each(|broker| self.mended(Fault::BrokerDead(broker)));
+        (0..self.brokers.len()).for_each(|broker| self.repair(Fault::BrokerDead(broker)));
         for device in 0..self.devices.len() {
             for fault in [Fault::Cut(device), Fault::Mute(device), Fault::Stopped(device), Fault::Bad(device)] {
-                self.mended(fault);
+                self.repair(fault);
             }
         }
         (0..LINE.len()).for_each(|device| self.power_up(device));
-        self.mended(Fault::Weather);
+        self.repair(Fault::NetworkFaults);
     }
 }

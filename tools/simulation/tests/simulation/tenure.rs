@@ -1,12 +1,12 @@
-//! A node in charge, by the program's own deciders: how its tenure begins, looks around, ends and hands over.
-//! What `leader::serve` does with tasks and awaits is done here, and in `ears`, `voice` and `deadlines`, with events.
+//! The tenure of a node in charge: its beginning, the periodic work, and its end. All decisions are made by the real controller code. This
+//! file, `ears`, `voice` and `deadlines` use events where `leader::serve` uses async tasks.
 
 use std::collections::BTreeSet;
 
+use brigade_controller::leader::heartbeats::HeartbeatReport;
 use brigade_controller::leader::memory::Memory;
-use brigade_controller::leader::monitor::Ears;
+use brigade_controller::leader::monitor::ImpairmentDetector;
 use brigade_controller::leader::rules;
-use brigade_controller::leader::witness::Testimony;
 use brigade_kitchen::{Command, DeviceId, Epoch, Millis, Reply};
 use brigade_protocol::LeaderState;
 
@@ -16,14 +16,14 @@ use crate::run::Simulation;
 
 const TICK_MS: Millis = 200;
 
-/// What a node in charge remembers, as `leader::Tenure` does.
+/// State of a node in charge, like `leader::Tenure`.
 pub struct Tenure {
     pub number: u64,
     pub epoch: Epoch,
     pub since_ms: Millis,
     pub memory: Memory,
-    pub ears: Ears,
-    pub testimonies: (Millis, Vec<Testimony>),
+    pub impairment_detector: ImpairmentDetector,
+    pub heartbeat_reports: (Millis, Vec<HeartbeatReport>),
     pub judging: BTreeSet<DeviceId>,
     pub deadlines_proposed: bool,
     pub last_deadline: Option<Millis>,
@@ -31,7 +31,7 @@ pub struct Tenure {
 }
 
 impl Simulation {
-    /// A node that leads puts itself in charge through the log.
+    /// Makes a leader propose to take charge.
     pub fn try_to_take_charge(&mut self, node: usize) {
         let gap_measured = self.nodes[node].kitchen_clock.anchor().measured;
         self.nodes[node].is_trying = true;
@@ -40,12 +40,12 @@ impl Simulation {
         self.propose(node, command, None, Purpose::Charge);
     }
 
-    /// The answer to what a node proposed; None: unknown.
+    /// Handles the reply to a node's proposal. If the reply is None, the outcome is unknown.
     pub fn answered(&mut self, node: usize, purpose: Purpose, reply: Option<Reply>) {
         match (purpose, reply) {
             (Purpose::Charge, reply) => self.charge_answered(node, reply),
             (Purpose::Order(order), reply) => self.order_answered(order, reply),
-            (Purpose::Report(_), None) => self.end_tenure(node, "its entries no longer go through"),
+            (Purpose::Report(_), None) => self.end_tenure(node, "its entries are no longer committed"),
             (Purpose::Report(command), Some(Reply::Refused(_))) => {
                 if let Some(tenure) = &mut self.nodes[node].tenure {
                     tenure.memory.refuse(command);
@@ -59,9 +59,9 @@ impl Simulation {
                     }
                 }
             }
-            (Purpose::Deadlines, None) => self.end_tenure(node, "its entries no longer go through"),
+            (Purpose::Deadlines, None) => self.end_tenure(node, "its entries are no longer committed"),
             (Purpose::Deadlines, Some(_)) => {
-                self.deadlines_met(node);
+                self.continue_after_deadlines(node);
             }
             (Purpose::Report(_), Some(_)) | (Purpose::Other, _) => {}
         }
@@ -74,10 +74,10 @@ impl Simulation {
             return;
         }
         self.tenures += 1;
-        self.raft.charged = Some((node, self.now));
-        let memory = Memory { pulses: self.nodes[node].witness.clone(), ..Memory::default() };
+        self.raft.last_in_charge = Some((node, self.now));
+        let memory = Memory { pulses: self.nodes[node].pulses.clone(), ..Memory::default() };
         let (number, since_ms) = (self.tenures, self.mono(node));
-        let (ears, testimonies) = (Ears::default(), (0, Vec::new()));
+        let (impairment_detector, heartbeat_reports) = (ImpairmentDetector::default(), (0, Vec::new()));
         let judging = Default::default();
         let (deadlines_proposed, last_deadline, repeats) = (false, None, 0);
         let tenure = Tenure {
@@ -85,8 +85,8 @@ impl Simulation {
             epoch,
             since_ms,
             memory,
-            ears,
-            testimonies,
+            impairment_detector,
+            heartbeat_reports,
             judging,
             deadlines_proposed,
             last_deadline,
@@ -96,59 +96,59 @@ impl Simulation {
         self.trace.note(|| format!("node {} is in charge: epoch {epoch}", node + 1));
         self.seen.count("tenures");
         self.announce(node, LeaderState::Up);
-        let life = self.nodes[node].life;
-        self.agenda.at(self.now, Event::Tick { node, life, tenure: number });
-        self.agenda.at(self.now, Event::AskBackend { node, life, tenure: number });
+        let process = self.nodes[node].process;
+        self.agenda.at(self.now, Event::Tick { node, process, tenure: number });
+        self.agenda.at(self.now, Event::AskBackend { node, process, tenure: number });
         self.dispatch(node);
         self.plan_deadlines(node);
     }
 
-    /// A tenure ends: its connections end with it, and what it remembered is forgotten.
+    /// Ends a node's tenure. The node closes its connections, and discards the state of the tenure.
     pub fn end_tenure(&mut self, node: usize, why: &str) {
         self.nodes[node].is_trying = false;
         if self.nodes[node].tenure.take().is_none() {
             return;
         }
         self.trace.note(|| format!("the tenure of node {} ends: {why}", node + 1));
-        let life = self.nodes[node].life;
+        let process = self.nodes[node].process;
         for broker in 0..self.brokers.len() {
             self.nodes[node].connections[broker] = None;
             self.nodes[node].subscribed_at[broker] = None;
             let at = self.now + self.chance.between(5, 100);
-            self.agenda.at(at, Event::NodeConnects { node, life, broker });
+            self.agenda.at(at, Event::NodeConnects { node, process, broker });
         }
     }
 
-    /// It lets another node lead.
+    /// Ends a node's tenure and lets another node lead.
     pub fn hand_over(&mut self, node: usize, why: &str) {
         self.announce(node, LeaderState::Down);
         self.end_tenure(node, why);
         if self.raft.leader == Some(node) && self.nodes[node].hears_peers(self.now) {
             self.nodes[node].leading_term = None;
-            self.seen.count("hand-overs");
+            self.seen.count("leadership handed over");
             self.elect(Some(node));
         }
     }
 
-    /// The tenure's regular look around: dispatch and monitor.
+    /// Performs the periodic work of a node in charge: sends instructions, monitors devices, and raises the rules version.
     pub fn tick(&mut self, node: usize, number: u64) {
         if self.nodes[node].tenure.as_ref().is_none_or(|t| t.number != number) {
             return;
         }
-        let life = self.nodes[node].life;
-        self.agenda.at(self.now + TICK_MS, Event::Tick { node, life, tenure: number });
+        let process = self.nodes[node].process;
+        self.agenda.at(self.now + TICK_MS, Event::Tick { node, process, tenure: number });
         self.dispatch(node);
         self.monitor(node);
         self.raise_rules(node);
     }
 
-    /// Every member says which rules its program knows.
+    /// Proposes a newer rules version as soon as the programs of all members support it.
     fn raise_rules(&mut self, node: usize) {
         let heard = self.nodes.iter().zip(1u64..).map(|(it, id)| (id, it.knows)).collect();
         let (it, members) = (&self.nodes[node], 1..=self.nodes.len() as u64);
         let epoch = it.tenure.as_ref().map(|t| t.epoch);
         if let Some(to) = rules::due(it.kitchen.rules(), members, &heard) {
-            self.seen.count("rules raised");
+            self.seen.count("rules version raised");
             self.propose(node, Command::RaiseRules { to }, epoch, Purpose::Other);
         }
     }

@@ -1,8 +1,8 @@
-//! What happened, line by line: kept only when a run is to be shown, and hashed then too, so that two runs can be compared.
+//! The trace of a run, line by line. It is recorded only if requested.
 
 use brigade_kitchen::Millis;
 
-/// The lines of a run.
+/// Lines of a trace.
 #[derive(Default)]
 pub struct Trace {
     pub is_on: bool,
@@ -11,19 +11,19 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// A line, made only if somebody will read it.
+    /// Adds a line. The closure is called only if the trace is on.
     pub fn note(&mut self, line: impl FnOnce() -> String) {
         self.note_at(self.now, line);
     }
 
-    /// A line at this time.
+    /// Adds a line with the given time.
     pub fn note_at(&mut self, now: Millis, line: impl FnOnce() -> String) {
         if self.is_on {
             self.lines.push(format!("{:>9.3} {}", now as f64 / 1_000.0, line()));
         }
     }
 
-    /// The last lines.
+    /// Returns the last lines.
     pub fn tail(&self, lines: usize) -> String {
         self.lines[self.lines.len().saturating_sub(lines)..].join("\n")
     }

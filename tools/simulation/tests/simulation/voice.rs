@@ -1,4 +1,4 @@
-//! What a node in charge says: who is in charge, and what `dispatch::due` picks.
+//! Messages from a node in charge: its announcements, and the instructions selected by `dispatch::due`.
 
 use std::rc::Rc;
 
@@ -7,10 +7,10 @@ use brigade_kitchen::Millis;
 use brigade_protocol::{Leader, LeaderState, Leaf, Op, Topic};
 
 use crate::agenda::Event;
-use crate::bus::{Letter, Sender};
+use crate::bus::{Packet, Sender};
 use crate::run::Simulation;
 
-/// As `leader::serve::link_of` has it.
+/// Time after a device's heartbeat during which its instructions are sent over the same link, as in `leader::serve::link_of`.
 const LINK_MS: Millis = 3_000;
 
 impl Simulation {
@@ -18,35 +18,35 @@ impl Simulation {
         let Some(tenure) = &self.nodes[node].tenure else { return };
         let brokers = (1..=self.brokers.len()).map(|n| format!("mqtt://broker{n}")).collect();
         let said = Leader { epoch: tenure.epoch, node: node as u64 + 1, st, brokers };
-        self.publish(node, None, Letter::of(Topic::Leader, &said));
+        self.publish(node, None, Packet::of(Topic::Leader, &said));
     }
 
-    /// Publishes on one link, or on all.
-    pub fn publish(&mut self, node: usize, link: Option<usize>, letter: Rc<Letter>) -> bool {
+    /// Publishes on the given link. If there is none, or if it is down, publishes on all links.
+    pub fn publish(&mut self, node: usize, link: Option<usize>, packet: Rc<Packet>) -> bool {
         let known = link.filter(|l| self.nodes[node].subscribed_at[*l].is_some());
         let links: Vec<usize> = match known {
             Some(link) => vec![link],
             None => (0..self.brokers.len()).filter(|l| self.nodes[node].subscribed_at[*l].is_some()).collect(),
         };
         for link in &links {
-            self.send_or_stall(node, *link, letter.clone());
+            self.send_or_stall(node, *link, packet.clone());
         }
         !links.is_empty()
     }
 
-    /// A process can be stopped between deciding and sending; what it decided leaves when it wakes.
-    fn send_or_stall(&mut self, node: usize, broker: usize, letter: Rc<Letter>) {
+    /// Sends a message. If `stall_ms` is set, the process freezes after deciding to send the message, and sends it late.
+    fn send_or_stall(&mut self, node: usize, broker: usize, packet: Rc<Packet>) {
         let stall_ms = self.nodes[node].stall_ms;
         if stall_ms == 0 {
-            return self.send(Sender::Node(node), broker, letter);
+            return self.send(Sender::Node(node), broker, packet);
         }
-        let life = self.brokers[broker].life;
+        let process = self.brokers[broker].process;
         self.nodes[node].paused_until = self.now + stall_ms;
-        self.seen.count("letters sent late");
-        self.agenda.at(self.now + stall_ms, Event::AtBroker { broker, life, letter });
+        self.seen.count("messages sent late");
+        self.agenda.at(self.now + stall_ms, Event::AtBroker { broker, process, packet });
     }
 
-    /// Sends what is due.
+    /// Sends all instructions and zone commands that are due.
     pub fn dispatch(&mut self, node: usize) {
         if !self.quorum_holds(node) || self.nodes[node].subscribed_at().is_none() {
             return;
@@ -63,14 +63,14 @@ impl Simulation {
         };
         let links: Vec<Option<usize>> = outgoing.iter().map(heard).collect();
         for zone in zones {
-            self.publish(node, None, Letter::of(Topic::All, &zone));
+            self.publish(node, None, Packet::of(Topic::All, &zone));
         }
         for (out, link) in outgoing.into_iter().zip(links) {
             if matches!(out.cmd.op, Op::TaskStart(_)) {
                 self.ambush_instruction(&out.device);
             }
             let topic = Topic::Device(out.device.clone(), Leaf::Cmd);
-            if !self.publish(node, link, Letter::of(topic, &out.cmd))
+            if !self.publish(node, link, Packet::of(topic, &out.cmd))
                 && let Some(tenure) = &mut self.nodes[node].tenure
             {
                 tenure.memory.sent.remove(&out.cmd.id);

@@ -1,8 +1,9 @@
-//! The first token. A new kitchen comes up closed, and whoever founds it must get in: the node that leads draws an admin's token, writes it
-//! to a file that only its own user reads, and then proposes what is kept of it.
+//! Creates the first admin token of a new kitchen, because the API rejects requests without a token. The leader generates the token, writes it to a
+//! file that only the process's user can read, and then proposes its hash.
 //!
-//! In this order, so that no token is good that nobody can read. A crash in between leaves a file whose token is good nowhere; the next
-//! leader draws another. Apply adds at most one first token, whoever proposes, and the file of one that was not added is removed.
+//! The file is written before the hash is proposed, so that no valid token is ever lost. If the leader crashes before it proposes the hash, the token
+//! in the file is invalid, and the next leader generates another one. The kitchen accepts only one first token, no matter which node proposes it.
+//! Files with other tokens are deleted.
 
 use std::fs;
 use std::io;
@@ -19,51 +20,53 @@ use brigade_replica::RaftNode;
 use super::token;
 use super::{CONFIGURED_ADMIN, Mode, Options};
 
-/// The file in the data directory.
+/// Name of the token file in the data directory.
 pub const FILE: &str = "admin-token";
 
-/// Between two tries, when an entry did not go through or the disk did not take the file.
-const AGAIN: Duration = Duration::from_secs(1);
+/// Pause before retrying a failed proposal or file write.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Sees to it that the kitchen has an admin's token, until it has one or `stop`.
-pub async fn found(node: RaftNode, options: Options, stop: CancellationToken) {
+/// Ensures that the kitchen has an admin token. Runs until it has one or until `stop` is cancelled.
+pub async fn ensure_admin_token(node: RaftNode, options: Options, stop: CancellationToken) {
     let Some(dir) = options.first_token_dir.filter(|_| options.mode == Mode::Tokens && options.admin.is_none()) else {
         return;
     };
-    let there_is_one = stop.run_until_cancelled(until_there_is_one(&node, &dir)).await;
-    if there_is_one.is_some() {
-        look_at_file(&node, &dir.join(FILE));
+    let finished = stop.run_until_cancelled(add_admin_token_if_missing(&node, &dir)).await;
+    if finished.is_some() {
+        check_token_file(&node, &dir.join(FILE));
     }
 }
 
-/// Says where the token is, as long as its file is there. A file that a crash left, or whose token was revoked since, is removed.
-fn look_at_file(node: &RaftNode, path: &Path) {
+/// Logs the path of the token file if the file exists. Deletes the file if its token is invalid, either because of a crash or because the token has
+/// been revoked.
+fn check_token_file(node: &RaftNode, path: &Path) {
     let (Ok(text), shown) = (fs::read_to_string(path), path.display()) else { return };
     let hash = token::hash(text.trim());
     if node.with_kitchen(|kitchen| kitchen.tokens().any(|known| known.new.hash == hash)) {
-        info!(path = %shown, "The token of this kitchen's first admin is in {shown}: keep it elsewhere, and remove the file");
+        info!(path = %shown, "The first admin token is in {shown}: store it in a safe place, then delete the file");
     } else if fs::remove_file(path).is_ok() {
-        info!(path = %shown, "The token in {shown} is good nowhere: the file was removed");
+        info!(path = %shown, "Deleted {shown}, because its token is not valid");
     }
 }
 
-async fn until_there_is_one(node: &RaftNode, dir: &Path) {
+async fn add_admin_token_if_missing(node: &RaftNode, dir: &Path) {
     let (mut status, mut applied) = (node.watch_status(), node.applied_watch());
-    // The one and only of this process: an entry whose outcome is unknown may still be applied, and its token must be the one in the file.
-    let mut drawn = None;
+    // Each process generates only one token. If the outcome of a proposal is unknown, the proposal may still be applied, and the file must then
+    // contain that token.
+    let mut generated = None;
     loop {
-        // Behind the barrier this replica knows what was added before it led.
+        // After the read barrier, this replica knows all tokens that were added under earlier leaders.
         let leads = node.is_leading() && node.read_barrier().await.is_ok();
         if node.with_kitchen(|kitchen| kitchen.has_lasting_admin()) {
             return;
         }
-        if leads && let Err(error) = add(node, dir, &mut drawn).await {
-            warn!(%error, "The first token was not added, it is tried again: {error}");
+        if leads && let Err(error) = add(node, dir, &mut generated).await {
+            warn!(%error, "Failed to add the first admin token, will retry: {error}");
         }
         let changed = tokio::select! {
             changed = status.changed() => changed.is_ok(),
             changed = applied.changed() => changed.is_ok(),
-            () = tokio::time::sleep(AGAIN) => true,
+            () = tokio::time::sleep(RETRY_PAUSE) => true,
         };
         if !changed {
             return;
@@ -71,24 +74,24 @@ async fn until_there_is_one(node: &RaftNode, dir: &Path) {
     }
 }
 
-/// Writes the file, once, then proposes what is kept of its token, as often as it takes.
-async fn add(node: &RaftNode, dir: &Path, drawn: &mut Option<NewToken>) -> io::Result<()> {
-    let new = match drawn {
+/// Proposes the first token. The first call generates the token and writes its file.
+async fn add(node: &RaftNode, dir: &Path, generated: &mut Option<NewToken>) -> io::Result<()> {
+    let new = match generated {
         Some(new) => new,
-        None => drawn.insert(draw(dir).await?),
+        None => generated.insert(generate(dir).await?),
     };
     let actor = format!("node-{}", node.node_id());
     let proposed = node.propose(Command::AddToken { new: new.clone(), first: true, actor }, None).await;
     proposed.map(drop).map_err(io::Error::other)
 }
 
-/// A token that is good nowhere yet, in its file.
-async fn draw(dir: &Path) -> io::Result<NewToken> {
+/// Generates a token and writes it to its file. The token becomes valid only when its hash is added to the kitchen.
+async fn generate(dir: &Path) -> io::Result<NewToken> {
     let (token, path) = (token::draw(), dir.join(FILE));
     let hash = token::hash(&token);
     tokio::task::spawn_blocking(move || files::replace(&path, &format!("{token}\n"), files::PRIVATE))
         .await
         .map_err(io::Error::other)??;
-    let id = format!("first-{:08x}", rand::random::<u32>()).parse().expect("it is an id");
+    let id = format!("first-{:08x}", rand::random::<u32>()).parse().expect("the text is a valid ID");
     Ok(NewToken { id, name: CONFIGURED_ADMIN.to_owned(), role: Role::Admin, hash, life_ms: None })
 }

@@ -1,31 +1,32 @@
-//! How often somebody may ask: a bucket for each, that fills again by and by. In memory, of a bounded number; integers and a clock that
-//! the caller reads.
+//! Rate limits with one token bucket per caller. The buckets are kept in memory, and their number is limited. All values are integers, and
+//! the caller passes in the time.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
 
 use parking_lot::{Mutex, MutexGuard};
 
-/// How many buckets are kept. Beyond it, those that are full are forgotten, as they say nothing; the rest share one.
+/// Maximum number of buckets. When it is reached, full buckets are deleted, because new buckets start full anyway. If that is not enough,
+/// new callers share one bucket.
 const BUCKETS_MAX: usize = 10_000;
 
-/// How large a bucket is, and how fast it fills.
+/// Size and refill rate of a bucket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bucket {
-    /// Thousandths of a request that come back each second.
+    /// Refill rate, in thousandths of a request per second.
     pub per_s_milli: u64,
-    /// How many requests it holds.
+    /// Size: the maximum number of requests in a burst.
     pub burst: u64,
 }
 
-/// What is left in a bucket.
+/// Fill level of a bucket at a given time.
 #[derive(Clone, Copy, Debug)]
 struct Level {
     milli: u64,
     at_ms: u64,
 }
 
-/// Buckets by who asks.
+/// A rate limiter with one bucket for each key.
 #[derive(Debug)]
 pub struct Limiter<K> {
     bucket: Bucket,
@@ -33,12 +34,12 @@ pub struct Limiter<K> {
 }
 
 impl<K: Ord> Limiter<K> {
-    /// All full.
+    /// Creates a limiter whose buckets are all full.
     pub fn new(bucket: Bucket) -> Self {
         Self { bucket, levels: Mutex::default() }
     }
 
-    /// Takes one request out of a bucket. Err: it is empty; come back in so many seconds.
+    /// Takes one request from a bucket. If the bucket is empty, returns the number of seconds to wait.
     pub fn take(&self, key: K, now_ms: u64) -> Result<(), u32> {
         let mut levels = self.levels();
         let key = self.place(&mut levels, key, now_ms);
@@ -60,8 +61,8 @@ impl<K: Ord> Limiter<K> {
     }
 
     fn filled_milli(&self, level: &Level, now_ms: u64) -> u64 {
-        let came = now_ms.saturating_sub(level.at_ms).saturating_mul(self.bucket.per_s_milli) / 1_000;
-        level.milli.saturating_add(came).min(self.full_milli())
+        let refilled = now_ms.saturating_sub(level.at_ms).saturating_mul(self.bucket.per_s_milli) / 1_000;
+        level.milli.saturating_add(refilled).min(self.full_milli())
     }
 
     fn wait_s(&self, missing_milli: u64) -> u32 {
@@ -69,7 +70,7 @@ impl<K: Ord> Limiter<K> {
         s as u32
     }
 
-    /// Where a key's bucket is: its own, or the one that latecomers share.
+    /// Returns the key of the bucket to use: the caller's own, or None for the shared one.
     fn place(&self, levels: &mut BTreeMap<Option<K>, Level>, key: K, now_ms: u64) -> Option<K> {
         let key = Some(key);
         if levels.contains_key(&key) || levels.len() < BUCKETS_MAX {
@@ -84,10 +85,11 @@ impl<K: Ord> Limiter<K> {
     }
 }
 
-/// Who sends from where: an IPv4 address, or an IPv6 network, as one party has all addresses of that. None for a connection without one.
+/// Key that identifies callers by address: an IPv4 address, or an IPv6 /64 network, because one user usually controls a whole /64. None if
+/// the connection has no address.
 pub type Address = Option<IpAddr>;
 
-/// The address that counts.
+/// Returns the key for an address.
 pub fn key_of(peer: Option<IpAddr>) -> Address {
     peer.map(|ip| match ip.to_canonical() {
         IpAddr::V6(ip) => IpAddr::V6(Ipv6Addr::from_bits(ip.to_bits() >> 64 << 64)),
@@ -104,38 +106,42 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_passes_then_as_much_as_comes_back() {
+    fn bucket_allows_burst_and_is_refilled_at_constant_rate() {
         let limiter = limiter();
         assert_eq!((0..3).filter(|_| limiter.take(1, 1_000).is_ok()).count(), 3);
         assert_eq!(limiter.take(1, 1_000), Err(1));
-        assert_eq!(limiter.take(2, 1_000), Ok(()), "another one's bucket is full");
+        assert_eq!(limiter.take(2, 1_000), Ok(()), "every key has its own bucket");
         assert_eq!(limiter.take(1, 1_499), Err(1));
         assert_eq!(limiter.take(1, 1_500), Ok(()));
-        assert_eq!((0..9).filter(|_| limiter.take(1, 1_000_000).is_ok()).count(), 3, "no more than it holds");
-        assert_eq!(limiter.take(1, 0), Err(1), "a clock that stands gives nothing");
+        assert_eq!(
+            (0..9).filter(|_| limiter.take(1, 1_000_000).is_ok()).count(),
+            3,
+            "a bucket holds no more than its size"
+        );
+        assert_eq!(limiter.take(1, 0), Err(1), "nothing is refilled while the clock does not advance");
     }
 
     #[test]
-    fn who_waits_as_told_is_let_in() {
+    fn request_is_allowed_after_returned_waiting_time() {
         let slow = Limiter::new(Bucket { per_s_milli: 100, burst: 1 });
         assert_eq!((slow.take(1, 0), slow.take(1, 0)), (Ok(()), Err(10)));
         assert_eq!(slow.take(1, 10_000), Ok(()));
     }
 
     #[test]
-    fn the_number_of_buckets_is_bounded_and_latecomers_share_one() {
+    fn excess_callers_share_one_bucket() {
         let limiter = limiter();
         let crowd = BUCKETS_MAX as u32;
         (0..crowd).for_each(|n| assert_eq!(limiter.take(n, 0), Ok(())));
         assert_eq!((crowd..crowd + 9).filter(|n| limiter.take(*n, 0).is_ok()).count(), 3);
         assert_eq!(limiter.levels().len(), BUCKETS_MAX + 1);
-        // Later those of before are full again, and forgotten.
+        // A minute later the old buckets are full again, so they are deleted.
         assert_eq!(limiter.take(crowd, 60_000), Ok(()));
         assert_eq!(limiter.levels().len(), 1);
     }
 
     #[test]
-    fn a_network_of_ipv6_is_one_party() {
+    fn ipv6_addresses_in_same_network_share_one_key() {
         let key = |text: &str| key_of(Some(text.parse().unwrap()));
         assert_eq!(key("2001:db8:1:2::7"), key("2001:db8:1:2:ffff::1"));
         assert_ne!(key("2001:db8:1:2::7"), key("2001:db8:1:3::7"));

@@ -1,8 +1,8 @@
-//! Who asks, and whether that is allowed: a bearer token with every request, and one table of what each role may do (`routes`).
+//! Authentication and authorization. Each request carries a bearer token, and one table defines the rights of each role (`routes`).
 //!
-//! Closed by default: a route that is not in the table is the admin's. Every answer to a token that is not good is the same, whether it never
-//! existed, has ended or was revoked. A follower judges by what it has applied; what it passes on carries the token, and the leader
-//! judges again. Tokens are compared as SHA-256, in constant time. No token is logged, and none is kept.
+//! Only admins may use routes that are not in the table. All invalid tokens get the same response, whether they are unknown, expired or revoked. A
+//! follower checks tokens against the state that it has applied. Forwarded requests carry the token, and the leader checks it again. Only SHA-256
+//! hashes of tokens are stored, and they are compared in constant time. Tokens are never logged.
 
 mod first;
 mod limit;
@@ -28,42 +28,40 @@ use super::forward;
 use super::page;
 use super::problems::{Kind, Problem};
 
-pub use first::found;
+pub use first::ensure_admin_token;
 pub use limit::{Bucket, Limiter};
 pub use options::{FAILURES_PER_MIN, Mode, Options, REQUESTS_PER_S};
 pub use routes::{OPEN, RULES, Rule, Who, who};
 pub use token::{draw, hash};
-pub use uses::Told;
+pub use uses::RecordedUses;
 
-/// The name of who comes with the token of `access.admin_token_file`.
+/// Name of the caller with the token from `access.admin_token_file`.
 pub const CONFIGURED_ADMIN: &str = "admin";
 
-/// Who asks.
+/// The caller of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caller {
-    /// Anybody on this machine: access is open. Whom he says he is, he is.
+    /// A caller of an API that does not require tokens. The name that the caller gives is not verified.
     Anybody,
-    /// Somebody who asked for what is open to all.
+    /// A caller of a route that needs no token.
     Unknown,
-    /// Who holds the token of the configuration.
+    /// A caller with the admin token from the configuration.
     Configured,
-    /// Who holds a token of the kitchen.
+    /// A caller with one of the kitchen's tokens.
     Holder {
-        /// The token's id.
         token: TokenId,
-        /// Whose it is.
+        /// Name of the token's owner.
         name: String,
-        /// What it allows.
         role: Role,
-        /// When it stops being good, in wall time.
+        /// Wall-clock time when the token expires, in milliseconds. None if it never expires.
         ends_wall: Option<u64>,
-        /// When it was last noted as used.
+        /// Hour of the token's last recorded use.
         used_hour: Option<u64>,
     },
 }
 
 impl Caller {
-    /// What the caller may do; None where nobody asked who he is.
+    /// Returns the caller's role. None for callers of routes that need no token.
     pub fn role(&self) -> Option<Role> {
         match self {
             Self::Anybody | Self::Configured => Some(Role::Admin),
@@ -72,12 +70,12 @@ impl Caller {
         }
     }
 
-    /// The role that a token vouches for: where access is open none does.
-    pub fn vouched_role(&self) -> Option<Role> {
+    /// Returns the role of the caller's token. None without a token.
+    pub fn token_role(&self) -> Option<Role> {
         self.name().and_then(|_| self.role())
     }
 
-    /// The name that a token vouches for.
+    /// Returns the name of the caller's token. None without a token.
     pub fn name(&self) -> Option<&str> {
         match self {
             Self::Anybody | Self::Unknown => None,
@@ -86,8 +84,8 @@ impl Caller {
         }
     }
 
-    /// Who did it, for the record: the token's name, and behind a colon whom the caller says he is. Names of tokens have no colon, so
-    /// what is in front of the first one can be trusted; where access is open nothing can.
+    /// Returns the actor for the audit log: the token's name, followed by a colon and the name that the caller gave. Token names contain no
+    /// colons, so the part before the first colon can be trusted. If the API requires no tokens, the whole name is unverified.
     pub fn actor(&self, claimed: Option<&str>) -> String {
         let claimed = claimed.map(str::trim).filter(|claimed| !claimed.is_empty());
         match (self.name(), claimed) {
@@ -103,14 +101,14 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
-        // `guard` puts it there. A route that it does not stand before learns nothing about anybody.
+        // `guard` has set the caller. On a route without `guard`, the caller is unknown.
         Ok(parts.extensions.get().cloned().unwrap_or(Self::Unknown))
     }
 }
 
-/// Stands before every route.
+/// Checks a request's token before the request is handled or forwarded to the leader. Runs for every route.
 pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
-    // Whoever prints the headers from here on prints no secret.
+    // Marks the header as sensitive, so that debug output does not show the token.
     request
         .headers_mut()
         .iter_mut()
@@ -146,7 +144,7 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     let caller = api.identify(request.headers()).ok_or_else(|| api.unknown(peer(request)))?;
     api.limit(&caller)?;
     api.note_use(&caller, request.headers());
-    // Behind no route is nothing but a problem: whoever is known may see it.
+    // An unknown path returns only a problem, so any authenticated caller may request it.
     let allowed = path.is_none_or(|path| caller.role().is_some_and(|role| who(request.method(), path).has(role)));
     if allowed { Ok(caller) } else { Err(forbidden(request, &caller)) }
 }
@@ -155,17 +153,20 @@ fn peer(request: &Request) -> Option<IpAddr> {
     request.extensions().get::<Peer>().map(|peer| peer.0.ip())
 }
 
-/// Logged: somebody may be trying doors.
+/// Returns the problem for a caller whose role does not allow the request. Logs the request, because it may be an attack.
 fn forbidden(request: &Request, caller: &Caller) -> Problem {
     let (name, role) = (caller.name().unwrap_or_default(), caller.role().map_or("none", Role::as_str));
     let (method, path) = (request.method(), request.uri().path());
-    tracing::warn!(name, role, %method, path, "{name}, {role}, asked for {method} {path}, which the role does not allow");
+    tracing::warn!(name, role, %method, path, "Rejected {method} {path} from {name}: the role {role} does not allow it");
     let wanted = request.extensions().get::<MatchedPath>().map(|path| who(method, path.as_str()).words());
-    let detail = format!("this token is {name}'s, of role {role}: it takes {}", wanted.unwrap_or_default());
+    let detail = format!(
+        "the token of {name} has the role {role}, but the request needs one of these roles: {}",
+        wanted.unwrap_or_default()
+    );
     Problem::new(Kind::Forbidden, detail).with("role", role)
 }
 
-/// The token of `authorization: Bearer TOKEN`. None where there is none, or more than one.
+/// Returns the token from `Authorization: Bearer TOKEN`. None if the header is missing or occurs more than once.
 fn bearer(headers: &HeaderMap) -> Option<&str> {
     let mut values = headers.get_all(AUTHORIZATION).iter();
     let (value, None) = (values.next()?, values.next()) else { return None };
@@ -174,17 +175,17 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
 }
 
 impl Api {
-    /// Who this is, if the token is good here and now.
+    /// Returns the caller if the request has a valid token.
     fn identify(&self, headers: &HeaderMap) -> Option<Caller> {
         let hash = token::hash(bearer(headers)?);
         let options = &self.sources().access;
         if options.admin.as_ref().is_some_and(|admin| token::is_same(admin, &hash)) {
             return Some(Caller::Configured);
         }
-        self.holder_of(&hash).filter(|caller| is_good(caller, wall_ms()))
+        self.holder_of(&hash).filter(|caller| is_unexpired(caller, wall_ms()))
     }
 
-    /// Every token is looked at, whichever it is.
+    /// Finds the owner of a token. Always compares all tokens, so that the response time does not reveal which token matches.
     fn holder_of(&self, hash: &TokenHash) -> Option<Caller> {
         self.node().with_kitchen(|kitchen| {
             let mut found = None;
@@ -203,12 +204,12 @@ impl Api {
         })
     }
 
-    /// False once the token has ended or was revoked: what goes on for long asks now and then.
-    pub(super) fn is_still_good(&self, caller: &Caller) -> bool {
+    /// Returns false if the caller's token has expired or been revoked. Long-running streams check this regularly.
+    pub(super) fn is_still_valid(&self, caller: &Caller) -> bool {
         match caller {
             Caller::Anybody | Caller::Unknown | Caller::Configured => true,
             Caller::Holder { token, .. } => {
-                self.node().with_kitchen(|kitchen| kitchen.token(token).is_some()) && is_good(caller, wall_ms())
+                self.node().with_kitchen(|kitchen| kitchen.token(token).is_some()) && is_unexpired(caller, wall_ms())
             }
         }
     }
@@ -216,45 +217,45 @@ impl Api {
     fn unknown(&self, peer: Option<IpAddr>) -> Problem {
         let limiter = &self.0.limits.failures;
         if let Err(wait_s) = limiter.take(limit::key_of(peer), boottime_ms()) {
-            let detail = "too many requests without a token that is good came from this address";
+            let detail = "too many requests without a valid token came from this address: wait, then send a valid one";
             return Problem::new(Kind::TooManyRequests, detail).retry_after(wait_s);
         }
-        let detail = "send the header authorization: Bearer TOKEN with a token that is good; an admin adds one";
+        let detail = "send a valid token in the header authorization: Bearer TOKEN. An admin can add one";
         Problem::new(Kind::Unauthenticated, detail)
     }
 
     fn limit(&self, caller: &Caller) -> Result<(), Problem> {
         let key = match caller {
             Caller::Holder { token, .. } => token.to_string(),
-            // The same for all who hold it. No id has a space.
+            // Callers with the configured admin token share one limit. Token IDs contain no spaces, so no other token has this key.
             Caller::Anybody | Caller::Unknown | Caller::Configured => "the configured".to_owned(),
         };
         self.0.limits.requests.take(key, boottime_ms()).map_err(|wait_s| {
-            let detail = "this token is used for too many requests: slow down, or give each user a token";
+            let detail = "too many requests with this token: send fewer, or give each user a separate token";
             Problem::new(Kind::TooManyRequests, detail).retry_after(wait_s)
         })
     }
 }
 
-fn is_good(caller: &Caller, wall_ms: u64) -> bool {
+fn is_unexpired(caller: &Caller, wall_ms: u64) -> bool {
     match caller {
         Caller::Holder { ends_wall, .. } => ends_wall.is_none_or(|ends| wall_ms < ends),
         Caller::Anybody | Caller::Unknown | Caller::Configured => true,
     }
 }
 
-/// How often callers may ask.
+/// Rate limits for callers.
 pub struct Limits {
-    /// By token.
+    /// Limits the requests made with each token.
     requests: Limiter<String>,
-    /// By address, for requests without a good token.
+    /// Limits the requests that each address makes without a valid token.
     failures: Limiter<limit::Address>,
 }
 
 impl Limits {
-    /// As configured.
+    /// Creates the limits from the configuration.
     pub fn new(options: &Options) -> Self {
-        // What comes in a burst is a page that opens, or a backend that catches up: two seconds of it.
+        // Allows bursts of two seconds' worth of requests, for example when a page loads or a backend catches up.
         let requests =
             Bucket { per_s_milli: options.requests_per_s.saturating_mul(1_000), burst: 2 * options.requests_per_s };
         let failures =
@@ -272,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn one_bearer_token_is_taken_and_nothing_else() {
+    fn request_must_contain_exactly_one_bearer_token() {
         assert_eq!(bearer(&headers(&["Bearer abc"])), Some("abc"));
         assert_eq!(bearer(&headers(&["bearer  abc "])), Some("abc"));
         for wrong in [&["Basic abc"][..], &["Bearer"], &["Bearer "], &["abc"], &[], &["Bearer a", "Bearer b"]] {
@@ -286,19 +287,19 @@ mod tests {
     }
 
     #[test]
-    fn the_token_is_the_actor_and_what_is_claimed_stands_behind_it() {
+    fn actor_consists_of_token_name_and_claimed_name() {
         let tablet = holder("tablet", None);
         assert_eq!(tablet.actor(None), "tablet");
         assert_eq!(tablet.actor(Some("tablet")), "tablet");
         assert_eq!(tablet.actor(Some("ann")), "tablet: ann");
-        assert_eq!(tablet.actor(Some("chef: ann")), "tablet: chef: ann", "the first colon is ours");
+        assert_eq!(tablet.actor(Some("chef: ann")), "tablet: chef: ann", "the first colon follows the token's name");
         assert_eq!(Caller::Configured.actor(Some(" ")), "admin");
         assert_eq!((Caller::Anybody.actor(Some("ann")), Caller::Anybody.actor(None)), ("ann".into(), "api".into()));
     }
 
     #[test]
-    fn a_token_is_good_until_its_last_millisecond() {
-        assert!(is_good(&holder("a", None), u64::MAX));
-        assert!(is_good(&holder("a", Some(100)), 99) && !is_good(&holder("a", Some(100)), 100));
+    fn token_is_valid_until_it_expires() {
+        assert!(is_unexpired(&holder("a", None), u64::MAX));
+        assert!(is_unexpired(&holder("a", Some(100)), 99) && !is_unexpired(&holder("a", Some(100)), 100));
     }
 }

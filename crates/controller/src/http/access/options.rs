@@ -1,4 +1,4 @@
-//! What the site decides about access.
+//! Options for access to the API.
 
 use std::path::PathBuf;
 
@@ -6,39 +6,39 @@ use serde::{Deserialize, Serialize};
 
 use brigade_kitchen::TokenHash;
 
-/// Whether tokens are asked for.
+/// Whether the API requires tokens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Mode {
-    /// Every request needs one that allows it.
+    /// Every request needs a token with sufficient rights.
     #[default]
     Tokens,
-    /// Whoever reaches the API may do everything: for the demo and tests on loopback.
+    /// Every caller has full access. Intended for the demo and for tests on loopback.
     Open,
 }
 
-/// Who may use the API, and how often.
+/// Access settings and rate limits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// Whether tokens are asked for.
     pub mode: Mode,
-    /// What is kept of the admin's token that the configuration names, if it does.
+    /// Hash of the admin token from the configuration, if there is one.
     pub admin: Option<TokenHash>,
-    /// Where the first token is written, if this node draws it: the node's data directory.
+    /// Directory for the file with the first admin token: the node's data directory. None: this node does not create that token.
     pub first_token_dir: Option<PathBuf>,
-    /// How many requests a second one token is good for, in the long run.
+    /// Maximum average number of requests per second with each token.
     pub requests_per_s: u64,
-    /// How many requests a minute without a good token are answered as such, for each address.
+    /// Number of requests without a valid token, per minute and client address, that get status 401. Further requests get status 429.
     pub failures_per_min: u64,
 }
 
-/// A wall screen asks some 100 times a second, and twenty may share a token.
+/// Default request limit for each token. A wall screen makes about 100 requests per second, and twenty screens may share a token.
 pub const REQUESTS_PER_S: u64 = 2_000;
-/// A person who mistypes; a program that was not told of a new token asks again and again.
+/// Default limit on requests without a valid token, for each client address. This leaves room for typos, and for programs that keep using an old
+/// token.
 pub const FAILURES_PER_MIN: u64 = 60;
 
 impl Options {
-    /// Everybody may do everything.
+    /// Returns options that give every caller full access.
     pub fn open() -> Self {
         Self { mode: Mode::Open, ..Self::default() }
     }

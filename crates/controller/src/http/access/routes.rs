@@ -1,22 +1,22 @@
-//! What each role may do: one row for each route and method. What is not here is the admin's.
+//! The rights of each role: one row for each method and path. Only admins may use routes that are not listed.
 //!
-//! docs/ACCESS.md shows the same table; a test compares both, and another one compares it with the router.
+//! Tests compare this table with docs/operate/access.md and with the router.
 
 use axum::http::Method;
 
 use brigade_kitchen::Role;
 
-/// Whom a route is for.
+/// Callers that may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Who {
-    /// All, without a token: what holds no data.
+    /// Everyone, even without a token. Only for routes that return no data about the kitchen.
     Anyone,
-    /// These roles; the admin is one of them whether named or not.
+    /// Callers with one of these roles. Admins are always included.
     Roles(&'static [Role]),
 }
 
 impl Who {
-    /// Whether a holder of this role is let in.
+    /// Returns true if this role may use the route.
     pub fn has(self, role: Role) -> bool {
         match self {
             Self::Anyone => true,
@@ -24,7 +24,7 @@ impl Who {
         }
     }
 
-    /// For people: "operator, admin".
+    /// Returns the roles as text, such as "operator, admin".
     pub fn words(self) -> String {
         match self {
             Self::Anyone => "anyone".to_owned(),
@@ -36,92 +36,93 @@ impl Who {
     }
 }
 
-/// Every known caller.
+/// All callers with a valid token.
 const ALL: Who = Who::Roles(&Role::ALL);
-/// Callers that see orders and the menu.
-const SEE_ORDERS: Who = Who::Roles(&[Role::Viewer, Role::Operator, Role::Shop]);
-/// Who looks at the kitchen.
-const LOOK: Who = Who::Roles(&[Role::Viewer, Role::Operator]);
-/// Who acts in the kitchen.
-const ACT: Who = Who::Roles(&[Role::Operator]);
-/// Callers that order: people at the site, and shops.
-const ORDER: Who = Who::Roles(&[Role::Operator, Role::Shop]);
-/// The main backend in poll mode. It changes recipes and settings where the site allows it, and does nothing else.
+/// Callers that may read orders and the menu.
+const READ_ORDERS: Who = Who::Roles(&[Role::Viewer, Role::Operator, Role::Shop]);
+/// Callers that may read the state of the kitchen.
+const READ_KITCHEN: Who = Who::Roles(&[Role::Viewer, Role::Operator]);
+/// Callers that may operate the kitchen.
+const OPERATE: Who = Who::Roles(&[Role::Operator]);
+/// Callers that may place orders: people at the site, and shops.
+const PLACE_ORDERS: Who = Who::Roles(&[Role::Operator, Role::Shop]);
+/// The main backend in poll mode. Through the exchange, it assigns orders. It also changes recipes and settings, if the
+/// site allows that.
 const EXCHANGE: Who = Who::Roles(&[Role::Backend]);
-/// The admin alone.
-const RULE: Who = Who::Roles(&[]);
+/// Only admins.
+const ADMIN_ONLY: Who = Who::Roles(&[]);
 
-/// Method, path as the router has it, and whom it is for.
+/// Method, path as in the router, and the callers that may use it.
 pub type Rule = (&'static str, &'static str, Who);
 
-/// Open to all without a token. The page and its files are too (`page::is_file`): they hold no data.
+/// Routes that need no token. The web page and its files need none either (`page::is_file`).
 pub const OPEN: [Rule; 3] =
     [("GET", "/livez", Who::Anyone), ("GET", "/readyz", Who::Anyone), ("GET", "/openapi.json", Who::Anyone)];
 
-/// What needs a token.
+/// Routes that need a token.
 pub const RULES: [Rule; 55] = [
-    ("GET", "/metrics", LOOK),
+    ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
-    ("GET", "/v1/orders", SEE_ORDERS),
-    ("POST", "/v1/orders", ORDER),
-    ("GET", "/v1/orders/{id}", SEE_ORDERS),
-    ("PUT", "/v1/orders/{id}", ORDER),
-    ("DELETE", "/v1/orders/{id}", ORDER),
-    ("GET", "/v1/orders/{id}/history", SEE_ORDERS),
-    ("POST", "/v1/orders/{id}/cancellation", ORDER),
-    ("POST", "/v1/orders/{id}/collection", ORDER),
-    ("POST", "/v1/quotes", SEE_ORDERS),
-    ("GET", "/v1/pizzas/{id}", SEE_ORDERS),
-    ("GET", "/v1/pizzas/{id}/explanation", SEE_ORDERS),
-    ("POST", "/v1/pizzas/{id}/remake", ACT),
-    ("GET", "/v1/devices", LOOK),
-    ("GET", "/v1/devices/{id}", LOOK),
-    ("GET", "/v1/devices/{id}/explanation", LOOK),
-    ("POST", "/v1/devices/{id}/adopt", ACT),
-    ("POST", "/v1/devices/{id}/drain", ACT),
-    ("POST", "/v1/devices/{id}/hold", ACT),
-    ("POST", "/v1/devices/{id}/resume", ACT),
-    ("POST", "/v1/devices/{id}/maintenance", ACT),
-    ("POST", "/v1/devices/{id}/release", ACT),
-    ("POST", "/v1/devices/{id}/retire", ACT),
-    ("POST", "/v1/devices/{id}/heat-off", ACT),
-    ("GET", "/v1/kitchen", SEE_ORDERS),
-    ("POST", "/v1/kitchen/drain", ACT),
-    ("POST", "/v1/kitchen/undrain", ACT),
-    ("POST", "/v1/kitchen/hold", ACT),
-    ("POST", "/v1/kitchen/resume", ACT),
-    ("GET", "/v1/kitchen/settings", LOOK),
-    ("PUT", "/v1/kitchen/settings", RULE),
-    ("GET", "/v1/statistics", LOOK),
-    ("GET", "/v1/recipes", SEE_ORDERS),
-    ("GET", "/v1/recipes/{id}", SEE_ORDERS),
-    ("PUT", "/v1/recipes/{id}", RULE),
-    ("GET", "/v1/incidents", LOOK),
-    ("POST", "/v1/incidents/{id}/decision", ACT),
-    ("GET", "/v1/escalations", LOOK),
-    ("GET", "/v1/food-safety", LOOK),
-    ("GET", "/v1/events", LOOK),
-    ("GET", "/v1/logs", LOOK),
+    ("GET", "/v1/orders", READ_ORDERS),
+    ("POST", "/v1/orders", PLACE_ORDERS),
+    ("GET", "/v1/orders/{id}", READ_ORDERS),
+    ("PUT", "/v1/orders/{id}", PLACE_ORDERS),
+    ("DELETE", "/v1/orders/{id}", PLACE_ORDERS),
+    ("GET", "/v1/orders/{id}/history", READ_ORDERS),
+    ("POST", "/v1/orders/{id}/cancellation", PLACE_ORDERS),
+    ("POST", "/v1/orders/{id}/collection", PLACE_ORDERS),
+    ("POST", "/v1/quotes", READ_ORDERS),
+    ("GET", "/v1/pizzas/{id}", READ_ORDERS),
+    ("GET", "/v1/pizzas/{id}/explanation", READ_ORDERS),
+    ("POST", "/v1/pizzas/{id}/remake", OPERATE),
+    ("GET", "/v1/devices", READ_KITCHEN),
+    ("GET", "/v1/devices/{id}", READ_KITCHEN),
+    ("GET", "/v1/devices/{id}/explanation", READ_KITCHEN),
+    ("POST", "/v1/devices/{id}/adopt", OPERATE),
+    ("POST", "/v1/devices/{id}/drain", OPERATE),
+    ("POST", "/v1/devices/{id}/hold", OPERATE),
+    ("POST", "/v1/devices/{id}/resume", OPERATE),
+    ("POST", "/v1/devices/{id}/maintenance", OPERATE),
+    ("POST", "/v1/devices/{id}/release", OPERATE),
+    ("POST", "/v1/devices/{id}/retire", OPERATE),
+    ("POST", "/v1/devices/{id}/heat-off", OPERATE),
+    ("GET", "/v1/kitchen", READ_ORDERS),
+    ("POST", "/v1/kitchen/drain", OPERATE),
+    ("POST", "/v1/kitchen/undrain", OPERATE),
+    ("POST", "/v1/kitchen/hold", OPERATE),
+    ("POST", "/v1/kitchen/resume", OPERATE),
+    ("GET", "/v1/kitchen/settings", READ_KITCHEN),
+    ("PUT", "/v1/kitchen/settings", ADMIN_ONLY),
+    ("GET", "/v1/statistics", READ_KITCHEN),
+    ("GET", "/v1/recipes", READ_ORDERS),
+    ("GET", "/v1/recipes/{id}", READ_ORDERS),
+    ("PUT", "/v1/recipes/{id}", ADMIN_ONLY),
+    ("GET", "/v1/incidents", READ_KITCHEN),
+    ("POST", "/v1/incidents/{id}/decision", OPERATE),
+    ("GET", "/v1/escalations", READ_KITCHEN),
+    ("GET", "/v1/food-safety", READ_KITCHEN),
+    ("GET", "/v1/events", READ_KITCHEN),
+    ("GET", "/v1/logs", READ_KITCHEN),
     ("GET", "/v1/backend/exchange", EXCHANGE),
     ("PUT", "/v1/backend/exchange", EXCHANGE),
-    ("GET", "/v1/cluster", LOOK),
-    ("POST", "/v1/cluster/transfer", RULE),
-    ("POST", "/v1/cluster/join", RULE),
-    ("POST", "/v1/cluster/leave", RULE),
-    ("GET", "/v1/cluster/backup", RULE),
-    ("POST", "/v1/cluster/replace", RULE),
-    ("POST", "/v1/cluster/maintenance", RULE),
-    ("GET", "/v1/audit", ACT),
-    ("GET", "/v1/tokens", RULE),
-    ("POST", "/v1/tokens", RULE),
-    ("DELETE", "/v1/tokens/{id}", RULE),
+    ("GET", "/v1/cluster", READ_KITCHEN),
+    ("POST", "/v1/cluster/transfer", ADMIN_ONLY),
+    ("POST", "/v1/cluster/join", ADMIN_ONLY),
+    ("POST", "/v1/cluster/leave", ADMIN_ONLY),
+    ("GET", "/v1/cluster/backup", ADMIN_ONLY),
+    ("POST", "/v1/cluster/replace", ADMIN_ONLY),
+    ("POST", "/v1/cluster/maintenance", ADMIN_ONLY),
+    ("GET", "/v1/audit", OPERATE),
+    ("GET", "/v1/tokens", ADMIN_ONLY),
+    ("POST", "/v1/tokens", ADMIN_ONLY),
+    ("DELETE", "/v1/tokens/{id}", ADMIN_ONLY),
 ];
 
-/// Whom a route of the router is for. HEAD is answered as GET is.
+/// Returns the callers that may use a route. HEAD has the same rights as GET.
 pub fn who(method: &Method, path: &str) -> Who {
     let method = if method == Method::HEAD { "GET" } else { method.as_str() };
     let rule = OPEN.iter().chain(&RULES).find(|(m, p, _)| *m == method && *p == path);
-    rule.map_or(RULE, |(_, _, who)| *who)
+    rule.map_or(ADMIN_ONLY, |(_, _, who)| *who)
 }
 
 #[cfg(test)]
@@ -129,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_in_the_table_is_the_admins() {
+    fn unlisted_routes_are_for_admins_only() {
         for (method, path) in
             [("GET", "/v1/new"), ("PATCH", "/v1/orders"), ("DELETE", "/livez"), ("GET", "/v1/orders/")]
         {
@@ -140,31 +141,31 @@ mod tests {
     }
 
     #[test]
-    fn no_route_stands_twice_in_the_table() {
+    fn table_lists_each_route_once() {
         let mut rows: Vec<_> = OPEN.iter().chain(&RULES).map(|(method, path, _)| (method, path)).collect();
         rows.sort();
         assert!(rows.windows(2).all(|pair| pair[0] != pair[1]));
     }
 
     #[test]
-    fn every_row_is_in_the_documentation() {
-        let docs = include_str!("../../../../../docs/ACCESS.md");
+    fn access_docs_list_every_route() {
+        let docs = include_str!("../../../../../docs/operate/access.md");
         let rows =
             OPEN.iter().chain(&RULES).map(|(method, path, who)| format!("| `{method} {path}` | {} |", who.words()));
         let wanted: Vec<String> = rows.collect();
         let shown: Vec<&str> = docs.lines().filter(|line| line.starts_with("| `") && line.contains(" /")).collect();
-        assert_eq!(shown, wanted, "docs/ACCESS.md shows another table");
+        assert_eq!(shown, wanted, "docs/operate/access.md has a different table");
     }
 
     #[test]
-    fn only_the_backend_is_no_viewer_and_a_viewer_changes_nothing() {
+    fn viewers_can_only_read_and_operators_have_all_rights_of_viewers() {
         for (method, path, who) in RULES {
-            // A quote orders nothing; it is a POST for its body's sake.
+            // A quote is a POST request because it needs a body, but it places no order.
             let reads = method == "GET" || path == "/v1/quotes";
             assert!(reads || !who.has(Role::Viewer), "{method} {path}");
             assert!(
                 !who.has(Role::Viewer) || who.has(Role::Operator),
-                "{method} {path}: an operator sees what a viewer does"
+                "{method} {path}: operators have all the rights of viewers"
             );
         }
     }

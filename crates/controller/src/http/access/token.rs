@@ -1,22 +1,22 @@
-//! Tokens: drawn, hashed and compared. A token of 256 random bits needs no slow hash.
+//! Generates, hashes and compares API tokens. A token has 256 random bits, so a fast hash is secure.
 
 use brigade_kitchen::TokenHash;
 use brigade_net::secret;
 
-/// What a token begins with: secret scanners find it by that.
+/// Prefix of all tokens. It helps secret scanners to recognize them.
 const PREFIX: &str = "brigade_";
 
-/// A fresh token, to be shown once. 256 bits from the system's generator.
+/// Generates a token from 256 bits of the system's random number generator. The token is shown only once.
 pub fn draw() -> String {
     secret::draw(PREFIX)
 }
 
-/// What is kept of a token.
+/// Returns the hash of a token. Only the hash is stored.
 pub fn hash(token: &str) -> TokenHash {
-    secret::digest(token).try_into().expect("SHA-256 has 64 digits")
+    secret::digest(token).try_into().expect("a SHA-256 hash has 64 hexadecimal digits")
 }
 
-/// Whether two hashes are the same, in a time that tells nothing of where they differ.
+/// Compares two hashes in constant time, so that the time taken does not reveal where they differ.
 pub fn is_same(one: &TokenHash, other: &TokenHash) -> bool {
     secret::is_same(one.as_str(), other.as_str())
 }
@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tokens_have_256_bits_and_differ() {
+    fn tokens_are_random_and_256_bits_long() {
         let (one, other) = (draw(), draw());
         assert_eq!(one.len(), PREFIX.len() + 64);
         assert_ne!(one, other);
@@ -34,7 +34,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hash_is_the_one_that_every_tool_computes() {
+    fn hash_is_standard_sha256() {
         let known = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
         assert_eq!(hash("abc").as_str(), known);
     }

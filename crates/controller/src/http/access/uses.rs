@@ -1,7 +1,6 @@
-//! When a token was last used, kept to the hour: noted off the request's path, at most one entry for each token and hour.
+//! Records when each token was last used, to the hour. This happens in the background, with at most one log entry per token and hour.
 //!
-//! The leader proposes it. A follower that is asked lets the leader see the token, by one small request in the caller's name: it can vouch
-//! for nothing itself.
+//! The leader proposes the entry. A follower can't prove to the leader that a token was used, so it sends the leader a small request with that token.
 
 use std::collections::BTreeMap;
 
@@ -15,55 +14,55 @@ use brigade_net::clock::wall_ms;
 use super::super::Api;
 use super::Caller;
 
-/// The hours that were told already, by this replica, or are about to be. Of at most as many tokens as a kitchen keeps.
+/// For each token, the last hour of use that this replica has recorded or is recording. Revoked tokens are removed, so the map stays small.
 #[derive(Default)]
-pub struct Told(Mutex<BTreeMap<TokenId, u64>>);
+pub struct RecordedUses(Mutex<BTreeMap<TokenId, u64>>);
 
-impl Told {
-    /// True for who asks first: it is his to tell.
+impl RecordedUses {
+    /// Returns true if this hour has not been recorded yet. The caller must then record it.
     fn begin(&self, token: &TokenId, hour: u64) -> bool {
-        self.told().insert(token.clone(), hour) != Some(hour)
+        self.lock().insert(token.clone(), hour) != Some(hour)
     }
 
-    /// It was not told: the next use tries again.
+    /// Reverts `begin` after a failure, so that the next use of the token is recorded.
     fn undo(&self, token: &TokenId) {
-        self.told().remove(token);
+        self.lock().remove(token);
     }
 
     fn forget(&self, is_gone: impl Fn(&TokenId) -> bool) {
-        self.told().retain(|token, _| !is_gone(token));
+        self.lock().retain(|token, _| !is_gone(token));
     }
 
-    fn told(&self) -> MutexGuard<'_, BTreeMap<TokenId, u64>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<TokenId, u64>> {
         self.0.lock()
     }
 }
 
 impl Api {
-    /// Sees to it that this hour is noted. Returns at once.
+    /// Records in the background that the token was used in this hour, if necessary.
     pub(super) fn note_use(&self, caller: &Caller, headers: &HeaderMap) {
         let Caller::Holder { token, used_hour, .. } = caller else { return };
         let hour = hour_of(wall_ms());
-        if *used_hour >= Some(hour) || !self.0.told.begin(token, hour) {
+        if *used_hour >= Some(hour) || !self.0.recorded_uses.begin(token, hour) {
             return;
         }
-        let (api, token, shown) = (self.clone(), token.clone(), headers.get(AUTHORIZATION).cloned());
+        let (api, token, authorization) = (self.clone(), token.clone(), headers.get(AUTHORIZATION).cloned());
         tokio::spawn(async move {
-            api.0.told.forget(|token| api.node().with_kitchen(|kitchen| kitchen.token(token).is_none()));
-            if !api.tell(&token, hour, shown).await {
-                api.0.told.undo(&token);
+            api.0.recorded_uses.forget(|token| api.node().with_kitchen(|kitchen| kitchen.token(token).is_none()));
+            if !api.record_use(&token, hour, authorization).await {
+                api.0.recorded_uses.undo(&token);
             }
         });
     }
 
-    async fn tell(&self, token: &TokenId, hour: u64, shown: Option<HeaderValue>) -> bool {
+    async fn record_use(&self, token: &TokenId, hour: u64, authorization: Option<HeaderValue>) -> bool {
         if self.node().is_leading() {
-            // Nobody asked for it: it leaves no record.
-            let noted = self.node().propose(Command::NoteTokenUse { token: token.clone(), hour }, None).await;
-            return noted.is_ok_and(|noted| !matches!(noted.reply, Reply::Refused(_)));
+            // The caller did not request this entry, so it gets no audit record.
+            let recorded = self.node().propose(Command::NoteTokenUse { token: token.clone(), hour }, None).await;
+            return recorded.is_ok_and(|recorded| !matches!(recorded.reply, Reply::Refused(_)));
         }
-        let Some((leader, shown)) = self.node().leader().zip(shown) else { return false };
+        let Some((leader, authorization)) = self.node().leader().zip(authorization) else { return false };
         let request = self.0.client.get(super::super::forward::url_at(self, &leader, "/v1/access"));
-        request.header(AUTHORIZATION, shown).send().await.is_ok_and(|answer| answer.status().is_success())
+        request.header(AUTHORIZATION, authorization).send().await.is_ok_and(|response| response.status().is_success())
     }
 }

@@ -1,6 +1,7 @@
-//! `GET /v1/food-safety`: the record of every pizza that ended, as JSON pages or as one CSV file.
+//! Returns the food-safety records of packed and discarded pizzas, as JSON pages or as one CSV file.
 //!
-//! It shows lines as the kitchen wrote them and changes none: whoever has them checks the chain without us (docs/FOOD-SAFETY.md).
+//! Records are returned exactly as the kitchen wrote them, so anyone who has them can verify their hash chain independently
+//! (docs/operate/food-safety.md).
 
 mod reader;
 
@@ -17,84 +18,86 @@ use brigade_kitchen::food_safety::{COLUMNS, Chain, text};
 use super::Api;
 use super::answer::INDEX_HEADER;
 use super::extract::{Consistency, Query};
-use super::moment::{Moment, moment};
 use super::problems::{Kind, Problem};
+use super::timestamp::{Moment, parse_timestamp};
 use reader::{Reader, Record};
 
-/// The largest page.
+/// Maximum number of records per page.
 const PAGE_MAX: usize = 500;
 
-/// `?from=2026-07-01&to=2026-08-01&limit=50&cursor=…&format=csv`.
+/// Query parameters, such as `?from=2026-07-01&to=2026-08-01&limit=50&cursor=…&format=csv`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct FoodQuery {
-    /// Only what was recorded at this moment or later: a day or a time in UTC.
+    /// Return only records written at or after this date or time (UTC).
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Only what was recorded before this moment.
+    /// Return only records written before this date or time (UTC).
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
-    /// How many, from 1 on. JSON: 50 if missing, and 500 at most: go on while there is a `next`. CSV: all if missing.
+    /// Maximum number of records to return. JSON: 50 by default, and at most 500 per page. CSV: all records by default.
     #[serde(default)]
     #[param(minimum = 1)]
     limit: Option<usize>,
-    /// Only what is behind this record: a page's `next`.
+    /// Value of `next` from the previous page. Default: return the first page.
     #[serde(default)]
     cursor: Option<u64>,
-    /// json or csv; otherwise the header accept decides.
+    /// Response format. Default: CSV if the `Accept` header contains `text/csv`, otherwise JSON.
     #[serde(default)]
     #[param(inline)]
     format: Option<Format>,
-    /// How fresh the answer must be.
+    /// Whether the response must be up to date. Default: `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: Consistency,
 }
 
-/// How the records are written.
+/// Response format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 enum Format {
-    /// A page.
+    /// A JSON page.
     Json,
-    /// A file.
+    /// A CSV file.
     Csv,
 }
 
-/// A page of records.
+/// A page of food-safety records.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct FoodPage {
-    /// Each with its columns by name, empty ones left out, and `line`: the text that the chain holds.
+    /// Records on this page. Each contains its non-empty columns by name, and `line`, the exact text that the hash chain covers.
     #[schema(value_type = Vec<std::collections::BTreeMap<String, String>>)]
     items: Vec<Map<String, Value>>,
-    /// The cursor of the next page; none on the last one.
+    /// Value of `cursor` for the next page. Null on the last page.
     next: Option<String>,
-    /// The columns, as the first line of a CSV file.
+    /// Column names, as in the first line of the CSV file.
     header: String,
-    /// Where the chain ends.
+    /// End of the hash chain.
     chain: ChainView,
 }
 
-/// Where the chain ends.
+/// End of the hash chain over all records.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ChainView {
-    /// How many records there are.
+    /// Number of records written so far, including those that have since been deleted.
     records: u64,
-    /// The last one's hash.
+    /// Hash of the last record.
     head: String,
 }
 
-/// The numbers of the records that are asked for: above `after`, up to `last`.
+/// The requested range of record numbers: above `after`, up to and including `last`.
 #[derive(Clone, Copy, Debug)]
 struct Range {
     after: u64,
     last: u64,
 }
 
-/// `GET /v1/food-safety`: the record of every pizza that ended; docs/FOOD-SAFETY.md explains its columns.
+/// `GET /v1/food-safety`: returns the food-safety records of packed and discarded pizzas.
+///
+/// A record is written when the pizza's order is closed. docs/operate/food-safety.md explains the columns.
 #[utoipa::path(
     get,
     path = "/v1/food-safety",
@@ -104,7 +107,7 @@ struct Range {
     responses(
         (
             status = 200,
-            description = "A page, or a CSV file of all that is asked for.",
+            description = "A page of records as JSON, or all requested records as a CSV file.",
             content((FoodPage = "application/json"), (String = "text/csv")),
         ),
     ),
@@ -115,13 +118,13 @@ pub async fn list(
     headers: HeaderMap,
     Query(query): Query<FoodQuery>,
 ) -> Result<Response, Problem> {
-    let (from, to) = (moment("from", query.from.as_deref())?, moment("to", query.to.as_deref())?);
+    let (from, to) = (parse_timestamp("from", query.from.as_deref())?, parse_timestamp("to", query.to.as_deref())?);
     let chain = api.read(query.consistency, |kitchen, _| kitchen.meta().food.clone()).await?;
     api.wait_until_written(chain.index).await?;
     let reader = Reader::new(&api);
     let range = reader.range(from, to, query.cursor, chain.body.records).await?;
     if query.limit == Some(0) {
-        return Err(Problem::new(Kind::BadQuery, "limit is 1 or more"));
+        return Err(Problem::new(Kind::BadQuery, "limit must be at least 1"));
     }
     if query.format.unwrap_or_else(|| accepted(&headers)) == Format::Csv {
         let file = file(reader, range, query.limit.unwrap_or(usize::MAX));
@@ -153,7 +156,8 @@ fn item(record: &Record) -> Map<String, Value> {
     named.chain([("line".to_owned(), Value::from(record.line.as_str()))]).collect()
 }
 
-/// A CSV file, read as it is sent: a year of records never lies in memory. What can't be read ends the connection, not the file.
+/// Returns a CSV file. The records are read while the file is being sent, so they do not all have to fit in memory. If a record can't be read, the
+/// connection is closed early.
 fn file(reader: Reader, range: Range, limit: usize) -> Response {
     let lines = async_stream::stream! {
         yield Ok(format!("{}\r\n", text::csv(COLUMNS)));

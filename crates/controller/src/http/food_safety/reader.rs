@@ -1,4 +1,4 @@
-//! Reads records from the archive: pages by number, and the numbers that belong to a span of time.
+//! Reads food-safety records from the archive, by record number or by time.
 
 use std::io;
 
@@ -9,17 +9,17 @@ use super::super::Api;
 use super::super::problems::Problem;
 use super::Range;
 
-/// A record and its number.
+/// A food-safety record.
 pub(super) struct Record {
-    /// Where it is in the chain.
+    /// Number in the hash chain, starting at 1.
     pub number: u64,
-    /// Its wall time.
+    /// Time when the record was written, in milliseconds since 1970.
     wall: u64,
-    /// Its text.
+    /// Text that the hash chain covers.
     pub line: String,
 }
 
-/// The archive, as far as it holds records.
+/// Access to the records in the archive.
 #[derive(Clone)]
 pub(super) struct Reader(RaftNode);
 
@@ -28,10 +28,11 @@ impl Reader {
         Self(api.node().clone())
     }
 
-    /// The numbers behind `cursor` of what was recorded from `from` on and before `to`, among the first `records`.
+    /// Returns the range of records that were written at or after `from` and before `to`. The range starts after the record number `cursor`. Only the
+    /// first `records` records are searched.
     ///
-    /// Found by bisection: records are in the order of the log, so what comes out has no gaps, also where clocks of different
-    /// replicas disagreed by a moment.
+    /// Records are sorted by log index, and binary search finds the ends of the range. The range therefore has no gaps, even if the replicas' clocks
+    /// differ slightly.
     pub async fn range(
         &self,
         from: Option<u64>,
@@ -48,20 +49,20 @@ impl Reader {
         tokio::task::spawn_blocking(work).await.map_err(Problem::storage)?.map_err(Problem::storage)
     }
 
-    /// At most `limit` records of a range, in order.
+    /// Returns at most `limit` records of a range, in order.
     pub async fn page(&self, range: Range, limit: usize) -> Result<Vec<Record>, Problem> {
         let reader = self.clone();
-        let work = move || reader.behind(range.after, limit);
+        let work = move || reader.records_after(range.after, limit);
         let records = tokio::task::spawn_blocking(work).await.map_err(Problem::storage)?.map_err(Problem::storage)?;
         Ok(records.into_iter().filter(|record| record.number <= range.last).collect())
     }
 
-    /// How many of the first `records` were recorded before this moment.
+    /// Returns how many of the first `records` records were written before this wall-clock time.
     fn before(&self, wall: u64, records: u64) -> io::Result<u64> {
         let (mut low, mut high) = (0, records);
         while low < high {
             let middle = low + (high - low) / 2;
-            match self.behind(middle, 1)?.first() {
+            match self.records_after(middle, 1)?.first() {
                 Some(record) if record.wall < wall => low = record.number.min(high),
                 Some(_) | None => high = middle,
             }
@@ -69,7 +70,7 @@ impl Reader {
         Ok(low)
     }
 
-    fn behind(&self, number: u64, limit: usize) -> io::Result<Vec<Record>> {
+    fn records_after(&self, number: u64, limit: usize) -> io::Result<Vec<Record>> {
         let rows = self.0.archive_page(Some(&archive_key(number)), limit)?;
         let numbered = rows.into_iter().map_while(|(key, value)| Some((number_of(&key)?, value)));
         numbered.map(|(number, value)| record(number, &value)).collect()

@@ -9,46 +9,45 @@ use super::time::rfc3339;
 use super::word;
 use super::words::{AuditOutcomeWord, TokenRoleWord};
 
-/// A page of the audit log, the latest record first.
+/// A page of the audit log, newest record first.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AuditPage {
-    /// The records.
+    /// Records on this page.
     pub items: Vec<AuditView>,
-    /// The cursor of the next page; none on the last one. A page may be short, or empty, and have a next one.
+    /// Value of `cursor` for the next page. Null on the last page. A page can be short or empty even if more records follow.
     pub next: Option<u64>,
 }
 
-/// One request that changed something, or was to.
+/// A request that changed something, or tried to.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AuditView {
-    /// Its number in this log, from 1.
+    /// Record number, starting at 1.
     pub number: u64,
-    /// Log index of its entry.
+    /// Log index of the entry that contains the request.
     pub index: u64,
-    /// When.
+    /// Time of the request (RFC 3339, UTC).
     pub at: String,
-    /// Whose token it was, and behind a colon whom the caller said he is.
+    /// Name of the token. If the caller gave another name, that name follows after a colon, as in `tablet: ann`.
     pub actor: String,
-    /// What the token allows; null where access was open: then nobody vouches for the actor.
+    /// Role of the token. Null if the API requires no tokens, in which case `actor` is unverified.
     #[schema(value_type = Option<TokenRoleWord>)]
     pub role: Option<&'static str>,
-    /// What was asked for: the operation's id in this description, as `hold_device`.
+    /// Requested operation, given by its `operationId` in this description, such as `hold_device`.
     pub action: String,
-    /// What it is about: its path behind `/v1/`, as `devices/oven1`.
+    /// Object of the request, given by the request's path without `/v1/`, such as `devices/oven1`.
     pub object: String,
-    /// More of it, for people: an order's pizzas, the settings that changed, the node that joined.
+    /// Human-readable details, such as the pizzas of an order, the changed settings or the new node.
     pub detail: String,
-    /// Why, or nothing.
+    /// Reason that the caller gave. Empty if the caller gave none.
     pub reason: String,
-    /// What came of it.
+    /// Outcome of the request.
     #[schema(value_type = AuditOutcomeWord)]
     pub outcome: String,
-    /// Why it was refused.
+    /// Why the request was refused. Null if it was not refused.
     pub refusal: Option<String>,
 }
 
 impl AuditView {
-    /// As the archive keeps it.
     pub fn of(number: u64, record: AuditRecord) -> Self {
         Self {
             number,

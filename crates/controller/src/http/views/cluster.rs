@@ -1,4 +1,4 @@
-//! The replicas, as one of them sees them.
+//! The controller cluster, as one replica sees it.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -7,46 +7,46 @@ use brigade_replica::Space;
 
 use super::words::{RoleWord, SidelineWord};
 
-/// The cluster.
+/// The controller cluster, as seen by the replica that served the request.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ClusterView {
-    /// Its name.
+    /// Name of the cluster.
     pub cluster: String,
-    /// The kitchen's name.
+    /// Name of the kitchen.
     pub kitchen: String,
-    /// The program's version, on the replica that answered.
+    /// Software version of the replica that served the request.
     pub version: String,
-    /// The rules that all replicas go by; they are raised when every member's program knows newer ones.
+    /// Version of the replicated rules that all replicas use. It increases as soon as the software of all members supports a newer version.
     pub rules: u32,
-    /// The replica that answered: the view is its own.
+    /// Node number of the replica that served the request.
     pub seen_by: u64,
-    /// Who leads, as far as it knows.
+    /// Node number of the leader. Null if this replica does not know who the leader is.
     pub leader: Option<u64>,
-    /// Raft's term.
+    /// Current Raft term.
     pub term: u64,
-    /// The voters, and those that learn.
+    /// Members of the cluster: voters and learners.
     pub members: Vec<MemberView>,
-    /// How many more voters may be lost while the others still decide; 0: the next one stops the kitchen. The leader counts those that
-    /// answer it now; others, who hear the leader alone, all voters.
+    /// Number of additional voters that can fail without stopping the kitchen. The leader counts only the voters that it can reach now. Other
+    /// replicas count all voters.
     pub tolerates: u64,
-    /// The log, here.
+    /// Raft log of the replica that served the request.
     pub log: LogView,
-    /// On the leader: how long ago a majority acknowledged it.
+    /// Milliseconds since a majority of the voters last acknowledged the leader. Only known to the leader.
     pub quorum_age_ms: Option<u64>,
-    /// Being in charge, here.
+    /// Whether this replica is in charge of the devices, and its counters.
     pub tenure: TenureView,
-    /// The disk, here.
+    /// Disk space of the replica that served the request.
     pub storage: StorageView,
 }
 
-/// The disk of the replica that answered.
+/// Disk space of the replica that served the request.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct StorageView {
-    /// True when new orders are refused for want of room.
+    /// Whether the disk is nearly full. New orders are then refused.
     pub low: bool,
-    /// Room for this program; null if the file system does not tell.
+    /// Free space that the controller can use, in bytes. Null if the file system does not report it.
     pub free_bytes: Option<u64>,
-    /// With less than this it is low.
+    /// Free space below which new orders are refused, in bytes.
     pub free_min_bytes: u64,
 }
 
@@ -57,87 +57,87 @@ impl From<Space> for StorageView {
     }
 }
 
-/// A voter, or one that learns.
+/// A member of the cluster.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct MemberView {
-    /// Its number.
+    /// Node number.
     pub node: u64,
-    /// leader, follower, candidate, learner or stopped, as far as the answering replica knows.
+    /// Role in the Raft cluster, according to the replica that served the request.
     #[schema(value_type = RoleWord)]
     pub role: String,
-    /// witness: it votes and keeps the log, and is never in charge; maintenance: it is not in charge until that ends; null: it may be in
-    /// charge. As it said itself, or its leader said of it.
+    /// Why the node can't be in charge of the devices. A `witness` only votes and stores the log. A node in `maintenance` can be in charge again when
+    /// maintenance ends. Null if it can be in charge.
     #[schema(value_type = Option<SidelineWord>)]
     pub sideline: Option<String>,
-    /// Where its API is.
+    /// Address of the node's API: `host:port`. Null if unknown.
     pub api: Option<String>,
-    /// Where other replicas reach it.
+    /// Address for other replicas: `host:port`.
     pub peer: String,
-    /// The newest rules that its program knows, or is told to go by, as far as the answering replica has heard from it.
+    /// Newest version of the replicated rules that the node supports. Null if unknown.
     pub rules: Option<u32>,
-    /// On the leader: the last entry that this member has stored.
+    /// Log index of the last entry that the member has stored. Only known to the leader.
     pub stored: Option<u64>,
-    /// On the leader: how many entries this member has yet to store.
+    /// Number of log entries that the member has not stored yet. Only known to the leader.
     pub lag: Option<u64>,
 }
 
-/// The log of the replica that answered.
+/// Log indexes on the replica that served the request.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct LogView {
-    /// The last entry here.
+    /// Index of the last entry in the log.
     pub last: Option<u64>,
-    /// The last entry that is known to be committed.
+    /// Index of the last entry that is known to be committed.
     pub committed: Option<u64>,
-    /// The last entry that is applied.
+    /// Index of the last entry that the replica has applied.
     pub applied: u64,
-    /// The last entry in the newest snapshot.
+    /// Index of the last entry in the newest snapshot.
     pub snapshot: Option<u64>,
 }
 
-/// What a replica says of being in charge.
+/// Whether a replica is in charge of the devices. The counters start at 0 when its process starts.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct TenureView {
-    /// Whether it gives the instructions.
+    /// Whether this replica is in charge and sends instructions to the devices.
     pub in_charge: bool,
-    /// The epoch of its tenure.
+    /// Epoch of the current tenure. Null if the replica is not in charge.
     pub epoch: Option<u64>,
-    /// How many tenures this process has begun.
+    /// Number of times that the replica has taken charge.
     pub tenures: u64,
-    /// Instructions published by this process, repetitions included.
+    /// Number of instructions sent to devices, including repetitions.
     pub instructions_published: u64,
-    /// Leases answered by this process.
+    /// Number of leases sent in response to devices' heartbeats.
     pub leases_answered: u64,
-    /// Payloads refused by this process.
+    /// Number of MQTT messages that were rejected.
     pub payloads_refused: u64,
-    /// The message brokers.
+    /// Connections to the MQTT brokers.
     pub brokers: Vec<BrokerView>,
-    /// In charge: the nodes whose disks are nearly full.
+    /// Nodes whose disks are nearly full. Only known to the replica in charge.
     pub storage_low: Vec<u64>,
 }
 
-/// One broker.
+/// A connection to an MQTT broker.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BrokerView {
-    /// Its address.
+    /// URL of the broker.
     pub url: String,
-    /// Connected and subscribed.
+    /// Whether the replica is connected and subscribed.
     pub connected: bool,
 }
 
-/// After a hand-over.
+/// Result of a leadership transfer.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct TransferView {
-    /// Who leads now.
+    /// Node number of the new leader.
     pub leader: u64,
 }
 
-/// Whether a replica should get requests.
+/// Whether a replica is ready for requests.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ReadyView {
-    /// True when it should.
+    /// Whether clients should send requests to this replica.
     pub ready: bool,
-    /// Why not.
+    /// Why the replica is not ready.
     pub reasons: Vec<String>,
-    /// What needs a person soon, and is no reason to ask another replica.
+    /// Problems that need attention soon. The replica can still handle requests.
     pub warnings: Vec<String>,
 }

@@ -1,4 +1,4 @@
-//! A device as operators see it.
+//! Devices, as the API returns them.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -12,92 +12,91 @@ use super::words::{
     ActionWord, ConditionWord, DeviceKindWord, DeviceStateWord, LifeWord, ModeWord, RecoveryWord, StandingWord,
 };
 
-/// A device.
+/// A device: a robot, oven or camera, or a person who does the work of one.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DeviceView {
-    /// Its id.
+    /// Device ID.
     pub id: String,
-    /// robot.before_oven, robot.after_oven, oven, camera or human.
+    /// Kind of device. `robot.before_oven` prepares pizzas, and `robot.after_oven` slices and packs them.
     #[schema(value_type = DeviceKindWord)]
     pub kind: &'static str,
-    /// One word: IDLE, BUSY, HELD, SUSPENDED, SUSPECT, LOST, STUCK, QUARANTINED, DRAINING, MAINTENANCE, PENDING or RETIRED.
+    /// Overall state of the device.
     #[schema(value_type = DeviceStateWord)]
     pub state: &'static str,
-    /// Whether it counts for the kitchen's capacity.
+    /// Whether the device is available for work and counts towards the kitchen's capacity.
     pub up: bool,
-    /// PENDING, ADOPTED, DRAINING, MAINTENANCE or RETIRED.
+    /// Whether the device belongs to the kitchen. PENDING devices are waiting for an operator to adopt them.
     #[schema(value_type = StandingWord)]
     pub standing: String,
-    /// LIVE, SUSPECT, LOST or STUCK.
+    /// Connection state. SUSPECT devices have missed heartbeats, LOST ones no longer send any, and STUCK ones respond but make no progress.
     #[schema(value_type = LifeWord)]
     pub life: String,
-    /// Held by an operator, or with its zone.
+    /// Whether the device is on hold, either individually or as part of its zone.
     pub held: bool,
-    /// The part of the kitchen that it stands in.
+    /// The device's zone in the kitchen.
     pub zone: String,
-    /// Maker's name.
+    /// Model name from the manufacturer.
     pub model: String,
-    /// Firmware.
+    /// Firmware version.
     pub firmware: String,
     /// Version of the device protocol.
     pub protocol: u32,
-    /// Who may move it: AUTOMATIC, INTERVENED, MANUAL, SERVICE or STARTUP.
+    /// Operating mode. The device gets new work only in AUTOMATIC mode.
     #[schema(value_type = ModeWord)]
     pub mode: String,
-    /// IDLE, EXECUTE, HELD, SUSPENDED, STOPPED or ABORTED.
+    /// Condition that the device reports, in PackML terms.
     #[schema(value_type = ConditionWord)]
     pub condition: String,
-    /// Emergency stop.
+    /// Whether the emergency stop is active.
     pub estop: bool,
-    /// Codes of its present errors.
+    /// Codes of the current errors.
     pub errors: Vec<String>,
-    /// What it can do.
+    /// Tasks that the device can perform.
     #[schema(value_type = Vec<ActionWord>)]
     pub actions: Vec<&'static str>,
-    /// Grippers, slots or views.
+    /// Places that hold one pizza each: a robot's grippers, an oven's slots or a camera's views.
     pub lanes: Vec<LaneView>,
-    /// Its present life, as 16 hex digits.
+    /// Boot ID as 16 hex digits. The device chooses a new random ID each time it starts.
     pub boot: Option<String>,
-    /// The highest epoch that it has seen.
+    /// Highest epoch that the device has seen. It refuses instructions with a lower epoch.
     pub fence: u64,
-    /// Failures within the window.
+    /// Number of failures within the period given by the setting `failure_window_ms`.
     pub failures_recent: usize,
-    /// All failures ever.
+    /// Total number of failures.
     pub failures_total: u64,
-    /// Steps that succeeded here.
+    /// Total number of steps that succeeded.
     pub successes_total: u64,
-    /// The present quarantine.
+    /// Current quarantine. Null if there is none.
     pub quarantine: Option<QuarantineView>,
-    /// READY, CLEARING, SELF_TEST or TRIAL: how far it is on its way back.
+    /// Progress of the device's recovery after a failure or restart. READY means that the recovery is complete.
     #[schema(value_type = RecoveryWord)]
     pub recovery: &'static str,
 }
 
-/// A span without work.
+/// A quarantine: a period in which a device gets no work because it has failed too often.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct QuarantineView {
-    /// How long it lasts yet; none waits for a person (`release`).
+    /// Milliseconds until the quarantine ends. Null if it lasts until an operator releases the device.
     pub ends_in_ms: Option<i64>,
-    /// Which one it is; each lasts longer.
+    /// Number of quarantines of this device so far. Each one lasts longer than the previous one.
     pub number: u32,
 }
 
-/// One lane.
+/// A place on a device that holds one pizza: a gripper, an oven slot or a camera view.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct LaneView {
-    /// Its number within the device.
+    /// Lane number on the device.
     #[schema(value_type = u8)]
     pub lane: Lane,
-    /// The pizza on it; `unknown` if there is something and the device does not know what.
+    /// Pizza ID, or `unknown` if the device can't identify the object on this lane. Null if the lane is empty.
     pub content: Option<String>,
-    /// Attempts that may still touch it.
+    /// IDs of the attempts that may still be using this lane.
     pub attempts: Vec<String>,
-    /// The incident that asks a person to clear it.
+    /// Number of the incident that asks a person to clear the lane.
     pub incident: Option<u64>,
 }
 
 impl DeviceView {
-    /// A device of this kitchen.
     pub fn of(device: &Device, kitchen: &Kitchen, now: Millis) -> Self {
         Self {
             id: device.id.to_string(),

@@ -1,4 +1,4 @@
-//! Facts as streams carry them: one message per log index, so that its id names a place to go on from.
+//! Events for streams and polls. Each log entry is one message, so a stream can resume after any message ID.
 
 use std::sync::Arc;
 
@@ -13,74 +13,73 @@ use super::time::rfc3339;
 use super::word;
 use super::words::EventWord;
 
-/// Everything that one log entry caused.
+/// All events of one log entry.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct EntryView {
-    /// The log index.
+    /// Log index of the entry.
     pub index: u64,
-    /// Wall time of the entry.
+    /// Wall-clock time of the entry (RFC 3339, UTC).
     pub at: String,
-    /// Kitchen time of the entry, in milliseconds: spans between two entries are exact.
+    /// Kitchen time of the entry, in milliseconds. Use this value to compute the exact time between two entries.
     pub kitchen_ms: u64,
-    /// The facts.
+    /// Events of the entry.
     pub events: Vec<EventView>,
 }
 
-/// One fact: its name, and what it is about.
+/// An event. It contains only the fields that apply to this kind of event.
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct EventView {
-    /// order_accepted, pizza_changed, device_changed …
+    /// Kind of event.
     #[schema(value_type = EventWord)]
     pub event: &'static str,
-    /// The order.
+    /// Order ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
-    /// The pizza.
+    /// Pizza ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pizza: Option<String>,
-    /// The device.
+    /// Device ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
-    /// The attempt: `17.2.0-load#1`.
+    /// Attempt ID, such as `17.2.0-load#1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<String>,
-    /// The instruction.
+    /// Instruction ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub instruction: Option<String>,
-    /// The incident.
+    /// Incident number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incident: Option<u64>,
-    /// The recipe.
+    /// Recipe ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipe: Option<String>,
-    /// The id of a token.
+    /// Token ID. This is not the secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,
-    /// The node.
+    /// Node number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<u64>,
-    /// The epoch.
+    /// Epoch of the node in charge.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<u64>,
-    /// The state before.
+    /// Previous state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
-    /// The state now.
+    /// New state or result.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// In words: why, what, the question or the answer.
+    /// Human-readable details, such as a reason, a question or an answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// The pizza that replaces it.
+    /// ID of the pizza that replaces a discarded one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub remade_as: Option<String>,
-    /// How many: pizzas of an order, failures of a device, the version of a recipe.
+    /// A number that depends on the event: pizzas in an order, failures of a device, or the version of a recipe or of the replicated rules.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count: Option<u32>,
 }
 
 impl EntryView {
-    /// What observers saw of one entry.
     pub fn of(observed: &Observed) -> Self {
         Self {
             index: observed.index,
@@ -91,7 +90,7 @@ impl EntryView {
     }
 }
 
-/// Sets the named fields of a view from anything that can be shown.
+/// Builds an `EventView` with the given fields, each converted with `to_string`.
 macro_rules! view {
     ($event:literal $(, $field:ident = $value:expr)* $(,)?) => {
         EventView { event: $event, $($field: Some($value.to_string()),)* ..EventView::default() }
@@ -99,7 +98,6 @@ macro_rules! view {
 }
 
 impl EventView {
-    /// The fact on the wire.
     pub fn of(event: &Event) -> Self {
         match event {
             Event::InCharge { node, epoch } => Self { node: Some(*node), epoch: Some(epoch.0), ..view!("in_charge") },
@@ -143,21 +141,24 @@ impl EventView {
                 Self { count: Some(*version), ..view!("recipe_changed", recipe = recipe) }
             }
             Event::TokenAdded { token, name, role, actor } => {
-                view!("token_added", token = token, to = role, text = format!("{name}'s, by {actor}"))
+                view!("token_added", token = token, to = role, text = format!("for {name}, by {actor}"))
             }
             Event::TokenRevoked { token, name, actor } => {
-                view!("token_revoked", token = token, text = format!("{name}'s, by {actor}"))
+                view!("token_revoked", token = token, text = format!("of {name}, by {actor}"))
             }
         }
     }
 }
 
-/// One message of a stream, for the description: what a browser's `EventSource` hands on.
+/// One message of the event stream, as a browser's `EventSource` delivers it. Used only in the OpenAPI description.
 pub enum EventMessage {}
 
 impl PartialSchema for EventMessage {
     fn schema() -> RefOr<Schema> {
-        brigade_web::stream_message(EntryView::name(), "A log index: `Last-Event-ID` goes on behind it.")
+        brigade_web::stream_message(
+            EntryView::name(),
+            "Log index. Send it as `Last-Event-ID` to resume after this message.",
+        )
     }
 }
 
@@ -168,12 +169,12 @@ impl ToSchema for EventMessage {
     }
 }
 
-/// What a long poll returns.
+/// Result of a long poll.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct EventPage {
-    /// Entries with events, in order.
+    /// Log entries with events, oldest first.
     #[schema(value_type = Vec<EntryView>)]
     pub items: Vec<Arc<EntryView>>,
-    /// The `after` of the next poll.
+    /// Value of `after` for the next poll.
     pub next: u64,
 }

@@ -1,4 +1,4 @@
-//! What was tried for an order: every attempt of every generation.
+//! The history of an order: the attempts for each pizza, including discarded pizzas.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -10,71 +10,71 @@ use super::time::{rfc3339, until};
 use super::word;
 use super::words::{OrderStatusWord, VerdictWord};
 
-/// An order's history. Spans count from its placing.
+/// The history of an order. Times are in milliseconds since the order was placed.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct HistoryView {
-    /// The order.
+    /// ID of the order.
     pub order: String,
-    /// Where it is.
+    /// Status of the order.
     #[schema(value_type = OrderStatusWord)]
     pub status: &'static str,
-    /// When it was placed.
+    /// Time when the order was placed (RFC 3339, UTC).
     pub placed_at: String,
-    /// When it ended.
+    /// When the order was closed. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_after_ms: Option<i64>,
-    /// Every pizza that was begun for it, discarded ones first.
+    /// All pizzas of the order, discarded pizzas first.
     pub pizzas: Vec<PizzaHistory>,
 }
 
-/// What was tried with one pizza.
+/// The history of one pizza.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct PizzaHistory {
-    /// The pizza.
+    /// Pizza ID.
     pub pizza: String,
-    /// Where it is, or DISCARDED with the reason.
+    /// Production state. For discarded pizzas, `DISCARDED` and the reason.
     pub state: String,
-    /// Attempts, the oldest first; those that are not over have no end.
+    /// Attempts, oldest first. Attempts in progress have no `ended_after_ms`. Of the finished attempts, only the last 64 are kept.
     pub attempts: Vec<AttemptView>,
-    /// What was said of its steps.
+    /// Results of the inspections.
     pub judgements: Vec<TimedJudgement>,
 }
 
-/// One try at a job.
+/// One attempt at a step on one device.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AttemptView {
-    /// prep, load, bake, unload, inspect-…
+    /// Step that was attempted, such as `prep`, `load`, `bake`, `unload` or an inspection.
     pub job: &'static str,
-    /// Which try.
+    /// Number of the attempt at this step.
     pub number: u32,
-    /// On which device.
+    /// ID of the device.
     pub device: String,
-    /// When it was decided.
+    /// When the kitchen planned the attempt.
     pub opened_after_ms: i64,
-    /// When the device reported that it started.
+    /// When the device reported that it had started. Missing if the device has not reported it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub started_after_ms: Option<i64>,
-    /// When its end was recorded.
+    /// When the end of the attempt was recorded. Missing while the attempt is in progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_after_ms: Option<i64>,
-    /// SUCCEEDED or why not; PLANNED, ACCEPTED, RUNNING or UNKNOWN while it is not over.
+    /// `SUCCEEDED`, or why the attempt failed. While the attempt is in progress: `PLANNED`, `ACCEPTED`, `RUNNING` or `UNKNOWN`.
     pub outcome: String,
 }
 
-/// What was said of a step, and when.
+/// The result of one inspection.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct TimedJudgement {
-    /// The inspection.
+    /// Name of the inspection.
     pub job: &'static str,
-    /// PASS, FAIL or UNSURE; none if nobody judged it.
+    /// Result of the inspection. Null if work on the pizza continued without a result.
     #[schema(value_type = Option<VerdictWord>)]
     pub verdict: Option<String>,
-    /// When.
+    /// When the result was recorded.
     pub after_ms: i64,
 }
 
 impl HistoryView {
-    /// Of an open order.
+    /// Builds the history of an open order.
     pub fn open(order: &Order, kitchen: &Kitchen) -> Self {
         let pizzas: Vec<&Pizza> = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id)).collect();
         let mut view = Self::of(order, &pizzas);
@@ -87,7 +87,7 @@ impl HistoryView {
         view
     }
 
-    /// Of an order that ended.
+    /// Builds the history of a closed order.
     pub fn archived(archived: &ArchivedOrder) -> Self {
         Self::of(&archived.order, &archived.pizzas.iter().collect::<Vec<_>>())
     }

@@ -1,4 +1,4 @@
-//! Questions to people, and what they may answer.
+//! Incidents, which are questions that people must answer, and the decisions on them.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -10,59 +10,57 @@ use brigade_protocol::Id;
 use super::time::{rfc3339, until};
 use super::words::QuestionWord;
 
-/// A question.
+/// An incident: a question that a person must answer.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct IncidentView {
-    /// Its number.
+    /// Incident number.
     pub id: u64,
-    /// where_is_pizza, clear_lane, judge_pizza, item_fails, twin_devices, obeys_another_controller, emergency_stop, remove_from_counter, slot_disputed,
-    /// remove_from_oven.
+    /// Kind of question.
     #[schema(value_type = QuestionWord)]
     pub kind: &'static str,
-    /// The question in words, with the decisions that answer it.
+    /// Text of the question, with the possible decisions.
     pub question: String,
-    /// The decisions that answer it.
+    /// Possible decisions.
     #[schema(value_type = Vec<DecisionWord>)]
     pub decisions: &'static [&'static str],
-    /// The pizza concerned.
+    /// ID of the pizza that the question is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pizza: Option<String>,
-    /// The order concerned.
+    /// ID of the order that the question is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
-    /// The device concerned.
+    /// ID of the device that the question is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
-    /// The lane concerned.
+    /// Lane of the device that the question is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u8>)]
     pub lane: Option<Lane>,
-    /// When it was raised.
+    /// Time when the incident was raised (RFC 3339, UTC).
     pub raised_at: String,
-    /// For how long it has been open, or was raised ago.
+    /// Milliseconds since the incident was raised.
     pub raised_ago_ms: i64,
-    /// How long until it answers itself the safe way.
+    /// Milliseconds until the kitchen automatically chooses the safe answer. Missing if only a person can decide.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub decides_itself_in_ms: Option<i64>,
-    /// True while nobody answered.
+    /// Whether the incident is still open.
     pub open: bool,
-    /// The answer.
+    /// The answer. Null while the incident is open.
     pub answer: Option<AnswerView>,
 }
 
-/// Who decided what.
+/// The answer to an incident.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AnswerView {
-    /// The decision, or what made the question go away.
+    /// The decision, or why the question no longer needs an answer.
     pub decision: String,
-    /// Who; empty when it answered itself.
+    /// Name of the person who made the decision. Empty if the kitchen closed the incident itself.
     pub actor: String,
-    /// Why.
+    /// Reason for the decision.
     pub reason: String,
 }
 
 impl IncidentView {
-    /// An incident of the state.
     pub fn of(incident: &Incident, now: Millis) -> Self {
         let (kind, decisions) = kind(&incident.question);
         let mut view = Self {
@@ -84,11 +82,11 @@ impl IncidentView {
                 reason: a.reason.clone(),
             }),
         };
-        view.name_what_is_concerned(&incident.question);
+        view.set_subject(&incident.question);
         view
     }
 
-    fn name_what_is_concerned(&mut self, question: &Question) {
+    fn set_subject(&mut self, question: &Question) {
         match question {
             Question::WhereIsPizza { pizza }
             | Question::JudgePizza { pizza, .. }
@@ -125,43 +123,43 @@ fn kind(question: &Question) -> (&'static str, &'static [&'static str]) {
     }
 }
 
-/// What a person says.
+/// A person's decision on an incident.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[schema(examples(json!({ "decision": "lane_clear", "actor": "ann", "reason": "wiped it" })))]
 #[serde(deny_unknown_fields)]
 pub struct DecisionBody {
-    /// What is decided.
+    /// The decision. It must be one of the incident's `decisions`.
     pub decision: DecisionWord,
-    /// For `on_device`: where it is.
+    /// Location of the pizza. Required for `on_device`, and not allowed otherwise.
     #[serde(default)]
     pub place: Option<PlaceBody>,
-    /// Who decides.
+    /// Name of the person making the decision.
     #[schema(min_length = 1, max_length = 100, pattern = r"\S")]
     pub actor: String,
-    /// Why.
+    /// Reason for the decision.
     #[schema(min_length = 1, max_length = 200, pattern = r"\S")]
     pub reason: String,
 }
 
-/// The decisions.
+/// Possible decisions. Each incident accepts only some of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DecisionWord {
-    /// The pizza is gone: remake it.
+    /// The pizza is gone. It is made again.
     PizzaGone,
-    /// The pizza is on this lane, and good.
+    /// The pizza is at the given place, and it is good.
     OnDevice,
-    /// Nothing lies on the lane any more.
+    /// The lane is empty.
     LaneClear,
     /// The pizza is good.
     Good,
-    /// The pizza is bad.
+    /// The pizza is bad. It is made again.
     Bad,
-    /// Try again.
+    /// Try to make the item again.
     Retry,
-    /// The order fails.
+    /// Stop trying. The order fails.
     GiveUp,
-    /// What was asked for is done.
+    /// The requested action has been taken.
     Resolved,
 }
 
@@ -169,16 +167,17 @@ pub enum DecisionWord {
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PlaceBody {
-    /// The device.
+    /// Device ID.
     #[schema(value_type = Id)]
     pub device: DeviceId,
-    /// Its lane.
+    /// Lane number on the device.
     #[schema(value_type = u8, maximum = 255)]
     pub lane: Lane,
 }
 
 impl DecisionBody {
-    /// The kitchen's decision; None when a place is missing or given in vain.
+    /// Returns the decision. Returns None if `place` is missing for `on_device`, or if it is given for another
+    /// decision.
     pub fn decision(&self) -> Option<Decision> {
         let place = self.place.clone().map(|p| Place { device: p.device, lane: p.lane });
         match (self.decision, place) {
@@ -196,26 +195,25 @@ impl DecisionBody {
     }
 }
 
-/// A device that failed too often.
+/// An escalation: a device that has failed too often.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct EscalationView {
-    /// Its number.
+    /// Escalation number.
     pub id: u64,
-    /// Which device.
+    /// Device ID.
     pub device: String,
-    /// So many failures …
+    /// Number of failures within `within_ms`.
     pub failures: u32,
-    /// … within so many milliseconds.
+    /// Period in which the failures were counted, in milliseconds.
     #[schema(value_type = u64)]
     pub within_ms: Millis,
-    /// When.
+    /// Time of the escalation (RFC 3339, UTC).
     pub at: String,
-    /// How long ago.
+    /// Milliseconds since the escalation.
     pub ago_ms: i64,
 }
 
 impl EscalationView {
-    /// One of the record.
     pub fn of(id: u64, escalation: &Escalation, now: Millis) -> Self {
         Self {
             id,

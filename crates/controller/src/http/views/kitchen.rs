@@ -1,4 +1,4 @@
-//! The kitchen as a whole: its status, its load, and its counts.
+//! The kitchen's status, load and statistics.
 
 use std::collections::BTreeMap;
 
@@ -13,122 +13,125 @@ use super::time::{rfc3339, until};
 use super::word;
 use super::words::{BottleneckWord, KitchenStateWord};
 
-/// The kitchen now.
+/// Current status and load of the kitchen.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct KitchenView {
-    /// Its name.
+    /// Name of the kitchen.
     pub kitchen: String,
-    /// NORMAL, DEGRADED(…), DRAINING or OUT_OF_ORDER(…), with the stages concerned.
+    /// Human-readable status: the state, with the affected stages in parentheses.
     pub status: String,
-    /// NORMAL, DEGRADED, DRAINING or OUT_OF_ORDER.
+    /// Status as a single keyword, for programs.
     #[schema(value_type = KitchenStateWord)]
     pub state: String,
-    /// Executors per stage.
+    /// Available and total devices, oven slots and camera views for each stage.
     pub capacity: CapacityView,
-    /// It takes no new orders.
+    /// Whether the kitchen is draining: it finishes its orders and accepts no new ones.
     pub draining: bool,
-    /// Zones that stand still; the empty name is the whole kitchen.
+    /// Zones that are on hold. An empty name stands for the whole kitchen.
     pub held_zones: Vec<String>,
-    /// Who gives the instructions.
+    /// Controller node that is in charge of the devices.
     pub in_charge: Option<InChargeView>,
-    /// Open orders.
+    /// Number of open orders.
     pub open_orders: usize,
-    /// Pizzas not yet packed.
+    /// Number of pizzas that are not packed yet.
     pub open_pizzas: u32,
-    /// Pizzas by state.
+    /// Number of pizzas in each state.
     pub pizzas: BTreeMap<String, u32>,
-    /// The physical limit for what is not begun yet; none while a stage has no executor.
+    /// Lower bound on the time to make all queued pizzas. Null if a stage has no available device.
     pub limit: Option<LimitView>,
-    /// What is made in an hour, beside what the line could make; none while a stage has no executor.
+    /// Current production rate, compared with the maximum. Null if a stage has no available device.
     pub rate: Option<RateView>,
-    /// Questions that a person must answer.
+    /// Number of incidents waiting for a person's decision.
     pub open_incidents: usize,
-    /// Instructions that devices have not reported on yet.
+    /// Number of instructions that devices have not reported on yet.
     pub instructions_open: usize,
-    /// Outcomes that the backend has not acknowledged.
+    /// Number of outcomes that the main backend has not acknowledged yet.
     pub feed_waiting: usize,
-    /// How the kitchen stands with the main backend; none if it never heard of one.
+    /// State of the connection to the main backend. Null if the kitchen has never been connected to a backend.
     pub backend: Option<BackendView>,
-    /// Wall time of the last entry.
+    /// Time of the last log entry that was applied (RFC 3339, UTC).
     pub last_entry_at: String,
 }
 
-/// How the kitchen stands with the main backend.
+/// State of the connection to the main backend.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BackendView {
-    /// How long its orders may still be begun without another word of it; 0 once that is over.
+    /// Time for which the kitchen may still start backend orders without hearing from the backend again, in milliseconds. 0 if that time is over.
     pub lease_left_ms: u64,
-    /// The version of its configuration that is followed.
+    /// Version of the backend's configuration that the kitchen uses.
     pub configuration: u64,
-    /// Why a part of that was refused.
+    /// Why a part of that configuration was refused. Null if all of it was accepted.
     pub configuration_refused: Option<String>,
-    /// Changes of status and escalations that were not kept for it, as too many waited: look after the link.
+    /// Number of status changes and escalations that were dropped because too many were waiting for the backend. If it increases, check the
+    /// connection.
     pub outcomes_dropped: u64,
 }
 
-/// Executors that are up, per stage.
+/// Available and total capacity for each stage.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct CapacityView {
-    /// Before-oven robots.
+    /// Robots before the oven, which prepare pizzas.
     pub prep: UpOf,
     /// Oven slots.
     pub bake: UpOf,
-    /// After-oven robots.
+    /// Robots after the oven, which slice and pack.
     pub finish: UpOf,
-    /// Cameras' views.
+    /// Camera views, which inspect pizzas.
     pub inspect: UpOf,
 }
 
-/// How many are up, of how many.
+/// Available and total capacity of one stage.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct UpOf {
-    /// Can work, or are at work.
+    /// Number that are available now, including busy ones.
     pub up: u32,
-    /// Belong to the kitchen.
+    /// Total number in the kitchen.
     pub of: u32,
 }
 
-/// The node in charge.
+/// The controller node that is in charge of the devices.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct InChargeView {
-    /// Which node.
+    /// Node number.
     pub node: u64,
-    /// Its epoch.
+    /// Epoch of the node's current tenure. It increases with each change of the node in charge.
     pub epoch: u64,
-    /// For how long.
+    /// Milliseconds since the node took charge.
     pub since_ms: i64,
 }
 
-/// No schedule could be faster.
+/// Lower bound on the time to make all queued pizzas.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct LimitView {
-    /// How many pizzas are not begun.
+    /// Number of queued pizzas. These pizzas have not been started.
     pub queued_pizzas: usize,
-    /// No schedule makes them in less time.
+    /// Minimum time to make the queued pizzas, in milliseconds. No schedule can be faster.
     #[schema(value_type = u64)]
     pub lower_bound_ms: Millis,
-    /// What bounds it: prep, ovens, finish, or the longest pizza.
+    /// Limiting factor: the capacity of a stage, or the pizza that takes longest.
     #[schema(value_type = BottleneckWord)]
     pub bounded_by: &'static str,
 }
 
-/// What is made in an hour, and what could be.
+/// Production rate, compared with the maximum of the line.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct RateView {
-    /// The rate of the last few pizzas.
+    /// Current rate, measured over the last few pizzas.
     pub pizzas_per_hour: f64,
-    /// No schedule keeps up more with this line, for what is queued, or for the menu when nothing is.
+    /// Maximum rate that the line can sustain for the queued pizzas. If no pizzas are queued, this is the rate for an even mix of all recipes on the
+    /// menu.
     pub limit_per_hour: f64,
-    /// The first as a share of the second.
+    /// Current rate as a percentage of the maximum.
     pub efficiency_percent: f64,
-    /// The stage that bounds it: prep, ovens or finish.
+    /// Stage that limits the maximum rate.
     #[schema(value_type = BottleneckWord)]
     pub bottleneck: &'static str,
-    /// One more executor there gives so much more.
+    /// Percentage by which the maximum rate would increase if that stage had one more device or oven slot.
     pub one_more_gives_percent: f64,
 }
 
-/// What is read under the lock, for the limit to be reckoned outside it.
+/// Data from which the limit and the rate are computed. It is copied while the kitchen is locked, so that the computation can run after the lock is
+/// released.
 pub struct Backlog {
     queued: Vec<RecipeId>,
     recipes: BTreeMap<RecipeId, Recipe>,
@@ -137,7 +140,7 @@ pub struct Backlog {
 }
 
 impl Backlog {
-    /// The pizzas that are not begun.
+    /// Copies the queued pizzas, the recipes and the capacity of the line.
     pub fn of(kitchen: &Kitchen, now: Millis) -> Self {
         let queued = kitchen.pizzas().filter(|p| p.state == PizzaState::Queued).map(|p| p.recipe.clone());
         let recipes = kitchen.recipes().map(|r| (r.id.clone(), r.clone()));
@@ -153,7 +156,7 @@ impl Backlog {
         self.queued.iter().filter_map(|id| self.recipes.get(id)).cloned().collect()
     }
 
-    /// What the line makes and could make.
+    /// Returns the current and maximum rate. None if a stage has no capacity.
     pub fn rate(&self) -> Option<RateView> {
         let mut mix: Mix = self.queued.iter().filter_map(|id| self.recipes.get(id)).collect();
         if mix.pizzas() == 0 {
@@ -170,7 +173,7 @@ impl Backlog {
         })
     }
 
-    /// The limit for them.
+    /// Returns the minimum time to make the queued pizzas. None if a stage has no capacity.
     pub fn limit(&self) -> Option<LimitView> {
         let pizzas = self.pizzas();
         let (lower_bound_ms, by) = lower_bound(&pizzas, self.line)?;
@@ -179,7 +182,7 @@ impl Backlog {
 }
 
 impl KitchenView {
-    /// The kitchen now, without its limit.
+    /// Builds the view without `limit` and `rate`, which `Backlog` computes.
     pub fn of(name: &str, kitchen: &Kitchen, now: Millis) -> Self {
         let (meta, status) = (kitchen.meta(), kitchen.status());
         let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
@@ -223,57 +226,56 @@ impl KitchenView {
     }
 }
 
-/// Counts since the kitchen was founded.
+/// Totals since the kitchen was set up.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct StatisticsView {
-    /// Orders that are open.
+    /// Number of open orders.
     pub orders_open: usize,
-    /// Orders by their end.
+    /// Number of closed orders, by result.
     pub orders_ended: EndedView,
-    /// Ready orders that were ready when promised, and those that were not.
+    /// Number of ready orders, by whether they were on time.
     pub promises: PromisesView,
-    /// Pizzas packed.
+    /// Number of pizzas packed.
     pub pizzas_packed: u64,
-    /// Pizzas discarded.
+    /// Number of pizzas discarded.
     pub pizzas_discarded: u64,
-    /// Pizzas not yet packed.
+    /// Number of pizzas that are not packed yet.
     pub pizzas_open: u32,
-    /// Incidents raised.
+    /// Number of incidents raised.
     pub incidents_raised: u64,
-    /// Devices that failed too often, on record.
+    /// Number of recorded escalations. An escalation is recorded when a device has failed too often.
     pub escalations: usize,
-    /// Steps that succeeded, over all devices.
+    /// Number of steps that succeeded, across all devices.
     pub steps_succeeded: u64,
-    /// Failures, over all devices.
+    /// Number of failures, across all devices.
     pub steps_failed: u64,
-    /// Outcomes for the backend, ever.
+    /// Number of outcomes recorded for the main backend so far.
     pub feed_outcomes: u64,
 }
 
-/// How often promises were kept.
+/// Number of ready orders, by whether they were on time.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct PromisesView {
-    /// Ready when promised.
+    /// Orders that were ready by the promised time.
     pub kept: u64,
-    /// Ready later.
+    /// Orders that were ready later than promised.
     pub broken: u64,
 }
 
-/// Orders by their end.
+/// Number of closed orders, by result.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct EndedView {
-    /// All packed, collected or not.
+    /// Orders that were completed, whether or not they were collected.
     pub ready: u64,
-    /// Taken back.
+    /// Orders that were cancelled.
     pub cancelled: u64,
-    /// Could not be made.
+    /// Orders that could not be completed.
     pub failed: u64,
-    /// Given back to the backend.
+    /// Orders that were returned to the main backend.
     pub returned: u64,
 }
 
 impl StatisticsView {
-    /// The counts of this kitchen.
     pub fn of(kitchen: &Kitchen) -> Self {
         let meta = kitchen.meta();
         let [ready, cancelled, failed, returned] = meta.ended;

@@ -1,4 +1,4 @@
-//! Lines of a kitchen's log.
+//! Lines of the kitchen's event log.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -8,38 +8,37 @@ use brigade_protocol::exchange::LogLine;
 use super::time::rfc3339;
 use super::words::EventWord;
 
-/// What one event was.
+/// A log line for one event.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = LogLineView)]
 pub struct LogView {
-    /// The log index of the entry that caused it; several lines may share one.
+    /// Log index of the entry that caused the event. Several lines can have the same index.
     pub index: u64,
-    /// When, in wall time.
+    /// Wall-clock time of the event (RFC 3339, UTC).
     pub at: String,
-    /// What happened, in one word.
+    /// Kind of event.
     #[schema(value_type = EventWord)]
     pub event: String,
-    /// The order.
+    /// ID of the order that the event is about.
     pub order: Option<String>,
-    /// The device.
+    /// ID of the device that the event is about.
     pub device: Option<String>,
-    /// The rest, for people: `name value` for each further member.
+    /// Further human-readable details, as names and values.
     pub text: String,
 }
 
 impl LogView {
-    /// A line as the backend gets it.
     pub fn of(line: LogLine) -> Self {
         let LogLine { index, wall, event, order, device, text } = line;
         Self { index, at: rfc3339(wall), event, order, device, text }
     }
 }
 
-/// A page of lines, oldest first.
+/// A page of log lines, oldest first.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct LogPage {
-    /// The lines.
+    /// Log lines on this page.
     pub items: Vec<LogView>,
-    /// Goes on behind them as `after`; none at the end.
+    /// Value of `after` for the next page. Null on the last page.
     pub next: Option<u64>,
 }

@@ -1,8 +1,8 @@
-//! What is on the wire: explicit structs, made from the kitchen's rows and never those rows themselves, so that the state may change
-//! its form without changing the API.
+//! The JSON types of the API. They are separate from the kitchen's internal types, so that the internal types can change without affecting the API.
 //!
-//! Spans end in `_ms`. Moments are spans from now or from the order's placing, in kitchen time; where wall time is known it is
-//! RFC 3339 in UTC, for people. Nothing here reads a clock: handlers pass `now` in.
+//! Durations are in milliseconds and their names end in `_ms`. Points in time are given as durations in kitchen time, relative to now or to when the
+//! order was placed. Where the wall-clock time is known, it is also given in RFC 3339 format (UTC). These modules do not read the clock: the handlers
+//! pass in `now`.
 
 pub mod audit;
 pub mod cluster;
@@ -23,14 +23,14 @@ pub mod words;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// A list.
+/// A complete list, which is not divided into pages.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Items<T> {
-    /// What is in it.
+    /// The entries of the list.
     pub items: Vec<T>,
 }
 
-/// The kitchen's word for one of its enums, as its rows spell it.
+/// Returns the name of an enum variant as the kitchen serializes it.
 pub(super) fn word<T: Serialize>(value: &T) -> String {
     match serde_json::to_value(value) {
         Ok(serde_json::Value::String(word)) => word,

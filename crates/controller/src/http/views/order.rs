@@ -1,4 +1,4 @@
-//! An order as clients see it.
+//! Orders, as the API returns them.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -11,68 +11,68 @@ use super::time::{rfc3339, until, wall_of};
 use super::word;
 use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
 
-/// An order.
+/// An order with its pizzas.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct OrderView {
-    /// The client's key.
+    /// ID that the client chose.
     pub id: String,
-    /// Its number: the log index that accepted it. Later orders have larger ones.
+    /// Order number: the log index of the entry that accepted the order. Later orders have higher numbers.
     pub number: u64,
-    /// ACCEPTED, IN_PROGRESS, READY, COLLECTED, CANCELLED, FAILED or RETURNED.
+    /// Status of the order. Clients that need to distinguish only four values can use `classic_status`.
     #[schema(value_type = OrderStatusWord)]
     pub status: &'static str,
-    /// new, in_progress, completed or failed.
+    /// Simplified status: `completed` means READY or COLLECTED, and `failed` means CANCELLED, FAILED or RETURNED.
     #[schema(value_type = ClassicStatusWord)]
     pub classic_status: &'static str,
-    /// local or backend.
+    /// Origin of the order: `local` if it was placed at this kitchen, `backend` if the main backend assigned it.
     #[schema(value_type = SourceWord)]
     pub source: String,
-    /// Higher goes first.
+    /// Priority of the order. Orders with a higher number are made first.
     pub priority: i8,
-    /// One recipe for each pizza.
+    /// Recipe IDs, one for each pizza.
     pub items: Vec<String>,
-    /// When it was placed.
+    /// Time when the order was placed (RFC 3339, UTC).
     pub placed_at: String,
-    /// When it is promised, reckoned in wall time.
+    /// Time by which the kitchen promised to complete the order (RFC 3339, UTC).
     pub promised_at: String,
-    /// While it is open: how long until the promise; negative when it is late.
+    /// Milliseconds until the promised time. Negative if the order is late. Present only while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promised_in_ms: Option<i64>,
-    /// When it ended.
+    /// Time when the order was closed (RFC 3339, UTC). Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<String>,
-    /// Once it ended: how long it took.
+    /// Milliseconds from when the order was placed until it was closed. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub took_ms: Option<i64>,
-    /// Once it ended: how long after the promise; negative when it was early.
+    /// Milliseconds from the promised time until the order was closed. Negative if the order was early. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub late_ms: Option<i64>,
-    /// Why it was cancelled, failed or returned.
+    /// Why the order was cancelled, failed or returned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The present generation of each item.
+    /// The current pizza for each item. A remade pizza replaces the discarded one.
     pub pizzas: Vec<PizzaView>,
-    /// Generations that will not be delivered.
+    /// Pizzas that were discarded and will not be delivered.
     pub discarded: Vec<DiscardedView>,
 }
 
-/// A pizza that will not be delivered.
+/// A discarded pizza, which will not be delivered.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DiscardedView {
-    /// Its id.
+    /// Pizza ID.
     pub id: String,
-    /// BURNT, DROPPED, JUDGED_BAD, STALE, BAKE_FAILED, LOST or CANCELLED.
+    /// Why the pizza was discarded.
     #[schema(value_type = SpoiledWord)]
     pub reason: String,
-    /// How far it had come.
+    /// State of the pizza before it was discarded.
     #[schema(value_type = PizzaStateWord)]
     pub state: String,
-    /// How long after the order was placed.
+    /// Milliseconds from when the order was placed until the pizza was discarded.
     pub after_ms: i64,
 }
 
 impl OrderView {
-    /// An open order.
+    /// Builds the view of an open order.
     pub fn open(order: &Order, kitchen: &Kitchen, now: Millis) -> Self {
         let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id));
         let mut view = Self::of(order, pizzas.map(|p| PizzaView::of(p, now)).collect());
@@ -80,10 +80,10 @@ impl OrderView {
         view
     }
 
-    /// An order that ended.
+    /// Builds the view of a closed order from the archive.
     pub fn archived(archived: &ArchivedOrder) -> Self {
         let order = &archived.order;
-        // The clock of what ended stands still.
+        // For a closed order, durations are counted up to the time when it was closed.
         let now = order.ended_at.unwrap_or(order.placed_at);
         let mut view = Self::of(order, archived.pizzas.iter().map(|p| PizzaView::of(p, now)).collect());
         view.took_ms = order.ended_at.map(|at| until(at, order.placed_at));
@@ -113,7 +113,8 @@ impl OrderView {
     }
 }
 
-/// Reckoned from when it was placed: a wall clock that jumped in between must not show an order that ended before it began.
+/// Returns the wall-clock time when the order was closed, computed from the time when it was placed and the elapsed kitchen time. If the wall clock
+/// were read instead, an order could appear to have been closed before it was placed, because the clock may have been set back.
 fn ended_at(order: &Order) -> Option<String> {
     order.ended_at.map(|at| wall_of(at, order.placed_at, order.placed_wall))
 }
@@ -132,34 +133,33 @@ impl DiscardedView {
 /// A page of orders.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct OrderPage {
-    /// The orders.
+    /// Orders on this page.
     pub items: Vec<OrderView>,
-    /// The cursor of the next page; none after the last.
+    /// Value of `cursor` for the next page. Null on the last page.
     pub next: Option<String>,
 }
 
-/// Which orders a list holds.
+/// Filter for the orders in a list.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum StatusFilter {
-    /// All of them.
     #[default]
     All,
-    /// Those the kitchen works on.
+    /// Open orders.
     Open,
-    /// Those that ended.
+    /// Closed orders.
     Ended,
-    /// One status.
+    /// Orders with this status.
     One(OrderStatus),
-    /// One of the classic four.
+    /// Orders with this classic status: new, in_progress, completed or failed.
     Classic(&'static str),
 }
 
 impl StatusFilter {
-    /// What may be asked for.
+    /// Accepted values, for the error message.
     pub const WORDS: &str =
-        "open, ended, accepted, in_progress, ready, collected, cancelled, failed, returned, new or completed";
+        "all, open, ended, accepted, in_progress, ready, collected, cancelled, failed, returned, new or completed";
 
-    /// True for an order that belongs into the list.
+    /// Returns true if the list includes orders with this status.
     pub fn matches(self, status: OrderStatus) -> bool {
         match self {
             Self::All => true,
@@ -170,7 +170,7 @@ impl StatusFilter {
         }
     }
 
-    /// True if only open orders match.
+    /// Returns true if only open orders match.
     pub fn is_open_only(self) -> bool {
         matches!(self, Self::Open | Self::One(OrderStatus::Accepted | OrderStatus::InProgress) | Self::Classic("new"))
     }
@@ -193,7 +193,7 @@ impl std::str::FromStr for StatusFilter {
             "returned" => Self::One(OrderStatus::Returned),
             "new" => Self::Classic("new"),
             "completed" => Self::Classic("completed"),
-            _ => return Err(format!("status {text:?} is not known: use {}", Self::WORDS)),
+            _ => return Err(format!("unknown status {text:?}: use {}", Self::WORDS)),
         })
     }
 }

@@ -1,4 +1,4 @@
-//! One pizza as people follow it.
+//! Pizzas, as the API returns them.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -11,82 +11,82 @@ use super::time::until;
 use super::word;
 use super::words::{CustodyWord, PizzaStateWord, SpoiledWord, VerdictWord};
 
-/// A pizza.
+/// A pizza, with its progress and location.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct PizzaView {
-    /// Its id: order number, item, generation.
+    /// Pizza ID: order number, item and generation, such as `17.2.0`. The generation increases each time the item is remade.
     pub id: String,
-    /// Its order.
+    /// ID of the order that the pizza belongs to.
     pub order: String,
-    /// How it is made.
+    /// Recipe ID.
     pub recipe: String,
-    /// QUEUED, PREPPING, PREPPED, LOADING, BAKING, BAKED, UNLOADING, UNLOADED, SHELVED, FINISHING, FINISHED, PACKED, UNCERTAIN or DISCARDED.
+    /// Production state. QUEUED pizzas have not been started, and PACKED ones are done.
     #[schema(value_type = PizzaStateWord)]
     pub state: String,
-    /// For how long it has been in this state; of an ended order, how long it was.
+    /// Milliseconds since the pizza entered this state. If the order is closed, the time is counted until the order was closed.
     pub since_ms: i64,
-    /// Who has it: nobody, device, between, counter or unknown.
+    /// Holder of the pizza: `nobody` (not started or discarded), `device`, `between` (being moved), `counter` (packed) or `unknown`.
     #[schema(value_type = CustodyWord)]
     pub custody: &'static str,
-    /// The lane that has it, or that it comes from: `robot1/0`.
+    /// Device and lane that hold the pizza, such as `robot1/0`. While the pizza is being moved, the place that it is coming from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<String>,
-    /// The lane that it goes to.
+    /// Device and lane that the pizza is being moved to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// The oven slot that is reserved for it, or has it.
+    /// Oven and slot that are reserved for the pizza or hold it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oven: Option<String>,
-    /// The robot that will take it out.
+    /// ID of the robot that will take the pizza out of the oven.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exit: Option<String>,
-    /// How long until its bake ends.
+    /// Milliseconds until the pizza is baked. Negative if it is already baked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub baked_in_ms: Option<i64>,
-    /// How long until it burns.
+    /// Milliseconds until the pizza burns. Present only while the pizza has an oven slot.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub burns_in_ms: Option<i64>,
-    /// How long until its dough is stale.
+    /// Milliseconds until the dough becomes stale.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stale_in_ms: Option<i64>,
-    /// The inspection that it waits for.
+    /// Inspection whose result the pizza is waiting for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits_for: Option<String>,
-    /// The incident that a person must decide before it goes on.
+    /// Number of the incident that a person must resolve before work on the pizza can continue.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incident: Option<u64>,
-    /// Why it will not be delivered.
+    /// Why the pizza was discarded.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<SpoiledWord>)]
     pub discarded: Option<String>,
-    /// Who had it made again, and what was wrong with it.
+    /// The rejection, if a person rejected the pizza. Otherwise missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub word: Option<WordView>,
-    /// What cameras and persons said.
+    /// Results of the inspections, by cameras and people.
     pub judgements: Vec<JudgementView>,
 }
 
-/// A person's word about a pizza.
+/// A person's decision to reject a pizza.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct WordView {
-    /// Who.
+    /// Name of the person who rejected the pizza.
     pub actor: String,
-    /// Why.
+    /// Reason for the rejection.
     pub reason: String,
 }
 
-/// What a camera or a person said of a step.
+/// The result of one inspection.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct JudgementView {
-    /// The inspection.
+    /// Name of the inspection.
     pub job: &'static str,
-    /// PASS, FAIL or UNSURE; none if nobody judged it.
+    /// Result of the inspection. Null if work on the pizza continued without a result.
     #[schema(value_type = Option<VerdictWord>)]
     pub verdict: Option<String>,
 }
 
 impl PizzaView {
-    /// A pizza of the state, or the last generation of an ended order.
+    /// Builds the view of an item's current pizza, or of its last pizza if the order is closed.
     pub fn of(pizza: &Pizza, now: Millis) -> Self {
         let span = |moment: Option<Millis>| moment.map(|m| until(m, now));
         let (custody, place, to) = custody(&pizza.custody);
@@ -112,7 +112,7 @@ impl PizzaView {
         }
     }
 
-    /// A generation that will not be delivered.
+    /// Builds the view of a discarded pizza.
     pub fn discarded(discarded: &DiscardedPizza, order: &Order, now: Millis) -> Self {
         let recipe = order.items.get(usize::from(discarded.pizza.item));
         Self {

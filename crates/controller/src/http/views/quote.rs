@@ -1,38 +1,37 @@
-//! Quotes and explanations.
+//! Quotes, and explanations of waiting pizzas and idle devices.
 
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use brigade_kitchen::schedule::explain::Why;
+use brigade_kitchen::schedule::explain::Explanation;
 use brigade_kitchen::schedule::forecast::Quote;
 use brigade_kitchen::{Kitchen, Millis};
 
 use super::time::wall_of;
 
-/// When an order would be ready.
+/// An estimate of when an order would be ready.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct QuoteView {
-    /// In half of the cases it is ready by then.
+    /// Milliseconds within which the order will be ready with a probability of 50%.
     #[schema(value_type = u64)]
     pub ready_in_p50_ms: Millis,
-    /// In 95 of 100 cases it is ready by then.
+    /// Milliseconds within which the order will be ready with a probability of 95%.
     #[schema(value_type = u64)]
     pub ready_in_p95_ms: Millis,
-    /// The first as wall time, for people.
+    /// `ready_in_p50_ms` as a wall-clock time (RFC 3339, UTC).
     pub ready_at_p50: String,
-    /// The second as wall time, for people.
+    /// `ready_in_p95_ms` as a wall-clock time (RFC 3339, UTC).
     pub ready_at_p95: String,
-    /// How many pizzas that wait go first.
+    /// Number of waiting pizzas that would be made before this order.
     pub pizzas_ahead: usize,
-    /// What it would be promised for.
+    /// Time within which the kitchen would promise to complete the order, in milliseconds.
     #[schema(value_type = u64)]
     pub promise_ms: Millis,
-    /// Whether 95 of 100 such orders would be ready when promised.
+    /// Whether the order would be ready by the promised time with a probability of 95%.
     pub in_time: bool,
 }
 
 impl QuoteView {
-    /// A quote at this moment.
     pub fn of(quote: Quote, promise_ms: Millis, kitchen: &Kitchen, now: Millis) -> Self {
         let meta = kitchen.meta();
         let wall = |ms: Millis| wall_of(now + ms, meta.now, meta.wall);
@@ -48,21 +47,20 @@ impl QuoteView {
     }
 }
 
-/// Why something is as it is.
+/// A reason why a device or pizza is in its current state.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct WhyView {
-    /// One word for programs.
+    /// Reason as a fixed keyword, for programs.
     pub reason: &'static str,
-    /// A sentence for people.
+    /// Human-readable explanation.
     pub text: String,
-    /// When this is expected to change; null where the plan does not say.
+    /// Milliseconds until this is expected to change. Null if unknown.
     #[schema(value_type = Option<u64>)]
     pub changes_in_ms: Option<Millis>,
 }
 
 impl WhyView {
-    /// An explanation.
-    pub fn of(why: Why) -> Self {
+    pub fn of(why: Explanation) -> Self {
         Self { reason: why.reason, text: why.text, changes_in_ms: why.changes_in_ms }
     }
 }

@@ -1,4 +1,4 @@
-//! Recipes and settings, as they are read and written. Both are replaced whole: read, change, put.
+//! Recipes and settings. To change them, clients read them, modify them and write them back as a whole.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -13,85 +13,87 @@ use brigade_protocol::Id;
 
 use super::words::NMinusOneWord;
 
-/// A recipe as it is read.
+/// A recipe on the menu.
 #[derive(Clone, Debug, Serialize)]
 pub struct RecipeView {
-    /// Name, as orders use it.
+    /// Recipe ID, as used in orders.
     pub id: String,
-    /// Grows with every change.
+    /// Version of the recipe. It increases with each change.
     pub version: u32,
-    /// The rest.
+    /// The fields that can be written.
     #[serde(flatten)]
     pub body: RecipeBody,
 }
 
-/// A recipe as it is written; its name is in the path.
+/// A recipe to create or replace. Its ID is in the path.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RecipeBody {
-    /// For people.
+    /// Display name.
     #[schema(max_length = 200)]
     pub title: String,
-    /// From dough to topping on a before-oven robot.
+    /// Time to prepare the pizza on a robot before the oven, from dough to topping, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub prep_ms: Millis,
-    /// Into the oven, or out of it.
+    /// Time to put the pizza into the oven or take it out, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub transfer_ms: Millis,
-    /// In the oven.
+    /// Baking time, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub bake_ms: Millis,
-    /// How long a baked pizza may stay in the oven before it burns.
+    /// Time that a baked pizza may stay in the oven before it burns, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub window_ms: Millis,
-    /// How long a prepared pizza may wait before its dough is stale.
+    /// Time that a prepared pizza may wait before its dough is stale, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub stale_ms: Millis,
-    /// Slice and pack.
+    /// Time to slice and pack the pizza, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub finish_ms: Millis,
-    /// Name of the oven's program.
+    /// Name of the oven program.
     #[schema(max_length = 100)]
     pub oven_program: String,
-    /// Which steps a camera judges.
+    /// Steps after which a camera inspects the pizza. Default: none.
     #[serde(default)]
     pub gates: GatesBody,
 }
 
-/// Which steps wait for a verdict.
+/// Camera inspections, for each step.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct GatesBody {
-    /// After the preparation.
+    /// Inspection after preparation.
     pub prep: GateBody,
-    /// After the oven.
+    /// Inspection after baking.
     pub bake: GateBody,
-    /// After packing.
+    /// Inspection after packing.
     pub finish: GateBody,
 }
 
-/// What a step does with cameras.
+/// Whether a camera inspects the pizza after a step.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum GateBody {
-    /// No camera judges the step.
+    /// No inspection.
     #[default]
     None,
-    /// Without a verdict the pizza goes on, marked unverified.
+    /// Optional inspection. If there is no result, work on the pizza continues, and the pizza is marked as unverified.
     Wanted,
-    /// Without a verdict a person decides.
+    /// Required inspection. If there is no result, a person decides.
     Required,
 }
 
-/// By hand: what is flattened into it refuses unknown fields when it is written, and `id` and `version` are none of its own.
+/// The schema is written by hand. `RecipeBody` rejects unknown fields, so a derived schema would not allow `id` and `version`.
 impl PartialSchema for RecipeView {
     fn schema() -> RefOr<Schema> {
         let RefOr::T(Schema::Object(body)) = RecipeBody::schema() else { unreachable!("a struct with named fields") };
         let body = ObjectBuilder::from(body).additional_properties(None::<RefOr<Schema>>);
         let body = body.property("id", Id::schema()).required("id");
         let version = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0));
-        let body = body.property("version", version.description(Some("Grows with every change."))).required("version");
-        body.description(Some("A recipe as it is read.")).into()
+        let body = body
+            .property("version", version.description(Some("Version of the recipe. It increases with each change.")))
+            .required("version");
+        body.description(Some("A recipe on the menu.")).into()
     }
 }
 
@@ -106,14 +108,13 @@ impl ToSchema for RecipeView {
 }
 
 impl RecipeView {
-    /// A recipe of the menu.
     pub fn of(recipe: &Recipe) -> Self {
         Self { id: recipe.id.to_string(), version: recipe.version, body: RecipeBody::of(recipe) }
     }
 }
 
 impl RecipeBody {
-    /// What can be written back.
+    /// Returns the fields of a recipe that can be written.
     pub fn of(recipe: &Recipe) -> Self {
         let gates = recipe.gates;
         Self {
@@ -129,7 +130,7 @@ impl RecipeBody {
         }
     }
 
-    /// The recipe under this name.
+    /// Converts the body into a recipe with this ID.
     pub fn named(self, id: RecipeId) -> Recipe {
         let gates = self.gates;
         Recipe {
@@ -168,17 +169,17 @@ impl From<GateBody> for Gate {
     }
 }
 
-/// Of the settings: a shelf's name leads to how many slots it has.
+/// Returns the schema of the setting `shelves`, which maps device IDs to numbers of slots.
 fn shelves() -> Schema {
     let slots = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(1)).maximum(Some(16));
     let shelves = ObjectBuilder::new().property_names(Some(Id::schema())).additional_properties(Some(slots));
-    let what = "Shelves on which after-oven robots put a pizza down, and how many slots each has: at most 8.";
+    let what = "Number of slots on each shelf where robots after the oven can put down pizzas. At most 8 shelves.";
     shelves.max_properties(Some(8)).description(Some(what)).into()
 }
 
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
-        /// The site's settings. All fields are written at once: a missing one is refused, not reset.
+        /// The kitchen's settings. A write must contain all of them.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         pub struct SettingsBody { $($(#[$about])* pub $name: $type,)* }
@@ -198,67 +199,70 @@ macro_rules! settings {
 }
 
 settings! {
-    /// Adopt a device that announces itself at once; otherwise an operator says yes.
+    /// Whether new devices join the kitchen automatically. Otherwise an operator must adopt them.
     adopt_at_once: bool,
-    /// So many failures within `failure_window_ms` put a device into quarantine and reach the backend.
+    /// Number of failures within `failure_window_ms` after which a device is quarantined and reported to the main backend.
     #[schema(minimum = 1, maximum = 1_000)]
     failures_max: u32,
-    /// See `failures_max`.
+    /// Period in which `failures_max` counts failures, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     failure_window_ms: Millis,
-    /// The first quarantine; each further one lasts twice as long.
+    /// Length of a device's first quarantine, in milliseconds. Each further quarantine lasts twice as long as the previous one, up to 32 times this
+    /// length.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     quarantine_ms: Millis,
-    /// How long a kitchen that is out of order keeps the backend's orders that are not begun.
+    /// Time for which a kitchen that is out of order keeps backend orders that it has not started, in milliseconds. After that, it returns them to
+    /// the backend.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     return_after_ms: Millis,
-    /// How many orders that ended are kept: 100 or more; 0 keeps all. Needs rules 2.
+    /// Number of closed orders to keep: at least 100, or 0 to keep all. Values other than 0 require version 2 of the replicated rules.
     archive_orders_max: u32,
-    /// How many food-safety records are kept: 100 or more; 0 keeps all. Needs rules 2.
+    /// Number of food-safety records to keep: at least 100, or 0 to keep all. Values other than 0 require version 2 of the replicated rules.
     food_safety_records_max: u32,
-    /// How long a start lease holds.
+    /// Length of a start lease, in milliseconds. Without a valid lease, devices start no new tasks.
     #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
     lease_ms: Millis,
-    /// How long after its last lease a task with `after` may still start.
+    /// How long after the end of its last start lease a device may still start tasks that are waiting for a condition, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     orphan_ms: Millis,
-    /// The largest election timeout of the replicas.
+    /// Maximum election timeout of the replicas, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
     election_max_ms: Millis,
-    /// How long an instruction may wait on its device before it expires.
+    /// Time after which an instruction expires if the device has not started it, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     start_within_ms: Millis,
-    /// How long past its watchdog a device may be silent about a task.
+    /// Time that a device has to report the end of a task after the task's time limit, in milliseconds. After that, the device is considered stuck.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     stuck_grace_ms: Millis,
-    /// How long a step waits for a camera that gives no verdict.
+    /// Maximum time that a pizza waits for a camera's inspection result, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     verdict_wait_ms: Millis,
-    /// How long a person has for a pizza whose place is uncertain.
+    /// Time that people have to find a missing pizza before it is made again, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     uncertain_ms: Millis,
-    /// What must still hold if any one after-oven robot is lost: off, shelf or strict.
+    /// Capacity that the kitchen reserves in case a robot after the ovens fails. `off`: none. `shelf`: all pizzas can still be taken out of the ovens
+    /// in time, and put on a shelf if necessary. `strict`: they can also be packed.
     #[schema(value_type = NMinusOneWord)]
     n_minus_one: NMinusOne,
-    /// Shelves on which after-oven robots put a pizza down, and how many slots each has: at most 8, of 1 to 16 slots.
+    /// Number of slots (1 to 16) on each shelf where robots after the ovens can put down pizzas. At most 8 shelves.
     #[schema(schema_with = shelves)]
     shelves: BTreeMap<DeviceId, u8>,
-    /// A pizza may be overtaken by pizzas that are promised up to so much later.
+    /// A pizza may be started before a more urgent one of the same priority if their promised times differ by at most this many milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     overtake_ms: Millis,
-    /// The promise of an order that names none.
+    /// Default time within which the kitchen promises to complete an order, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     promise_ms: Millis,
-    /// An order that could only be ready so long after its promise is refused.
+    /// Maximum expected delay after the promised time, in milliseconds. Orders that would be later than that are refused.
     #[schema(value_type = u64, minimum = 1, maximum = 2_592_000_000_u64)]
     admit_late_ms: Millis,
-    /// How many pizzas one order may have.
+    /// Maximum number of pizzas in one order.
     #[schema(minimum = 1, maximum = 1_000)]
     pizzas_per_order_max: u32,
-    /// How many pizzas may be open at once.
+    /// Maximum number of open pizzas in the kitchen.
     #[schema(minimum = 1, maximum = 1_000_000)]
     open_pizzas_max: u32,
-    /// How often one item is made before a person decides.
+    /// Number of times that an item is made before a person must decide whether to continue.
     #[schema(minimum = 1, maximum = 1_000)]
     remakes_max: u16,
 }

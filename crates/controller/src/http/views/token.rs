@@ -1,4 +1,4 @@
-//! Tokens without what is kept of them, and who one is.
+//! API tokens, without their secrets, and the access rights of the caller.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -9,30 +9,30 @@ use brigade_kitchen::Token;
 use super::time::rfc3339;
 use super::words::TokenRoleWord;
 
-/// A token of the kitchen.
+/// An API token, without its secret.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct TokenView {
-    /// Its id: no secret.
+    /// Token ID. It is not secret.
     pub id: String,
-    /// Whose it is.
+    /// Name of the token's owner.
     pub name: String,
-    /// What it allows.
+    /// Role of the token. It determines which requests are allowed.
     #[schema(value_type = TokenRoleWord)]
     pub role: &'static str,
-    /// When it was added.
+    /// Time when the token was added (RFC 3339, UTC).
     pub added_at: String,
-    /// Who added it.
+    /// Name of the person or program that added the token.
     pub added_by: String,
-    /// When it stops being good; None for never.
+    /// Time when the token expires (RFC 3339, UTC). Null if it never expires.
     pub ends_at: Option<String>,
-    /// True once it has.
+    /// Whether the token has expired.
     pub ended: bool,
-    /// The hour in which it was last used.
+    /// Time of the last use, rounded down to the hour (RFC 3339, UTC). Null if it was never used.
     pub last_used: Option<String>,
 }
 
 impl TokenView {
-    /// As it stands at this wall time.
+    /// Builds the view of a token. `wall` is the current wall-clock time in milliseconds.
     pub fn of(token: &Token, wall: u64) -> Self {
         Self {
             id: token.new.id.to_string(),
@@ -47,41 +47,40 @@ impl TokenView {
     }
 }
 
-/// A token that was added. The only place where one is shown.
+/// A new API token. Its secret is shown only in this response.
 #[derive(Clone, Serialize, ToSchema)]
 pub struct AddedView {
-    /// The token itself; None when it was added before: it is shown once.
+    /// The secret. Send it in the header `Authorization: Bearer TOKEN`. Null if the token had already been added by an earlier request.
     pub token: Option<String>,
-    /// What is kept of it.
+    /// Stored details of the token.
     #[serde(flatten)]
     pub kept: TokenView,
 }
 
-/// Without the token.
+/// Omits the secret.
 impl std::fmt::Debug for AddedView {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "AddedView({:?})", self.kept)
     }
 }
 
-/// Who asks.
+/// Access rights of the caller.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AccessView {
-    /// True where no token is asked for.
+    /// Whether the API is open. An open API accepts all requests without a token.
     pub open: bool,
-    /// Whose token it is.
+    /// Name of the token's owner. Null if the API is open.
     pub name: Option<String>,
-    /// What it allows.
+    /// Role of the caller.
     #[schema(value_type = Option<TokenRoleWord>)]
     pub role: Option<&'static str>,
-    /// When it stops being good.
+    /// Time when the token expires (RFC 3339, UTC). Null if it never expires.
     pub ends_at: Option<String>,
-    /// Every method and path that the role may use: `POST /v1/devices/{id}/hold`.
+    /// Methods and paths that the caller may use, such as `POST /v1/devices/{id}/hold`.
     pub may: Vec<String>,
 }
 
 impl AccessView {
-    /// What this caller is.
     pub fn of(caller: &Caller, open: bool) -> Self {
         let role = caller.role();
         let rules = OPEN.iter().chain(&RULES).filter(|(_, _, who)| role.is_some_and(|role| who.has(role)));

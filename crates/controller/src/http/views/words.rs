@@ -1,14 +1,14 @@
-//! The closed sets of words on the wire, for the description of the API: clients can match on them.
+//! The sets of fixed values in the API, for the OpenAPI description. Clients can rely on these values.
 //!
-//! The kitchen's enums know nothing of this description, so their words stand here a second time; a test compares the two. A word more
-//! is a change of the API: docs/api.md tells clients what to do with one that they don't know.
+//! The kitchen's enums do not depend on the OpenAPI library, so their values are repeated here, and a test compares both. Adding a value
+//! changes the API. docs/orders/api.md tells clients how to handle unknown values.
 
 use std::borrow::Cow;
 
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-/// A schema of text that is one of these words.
+/// Returns the schema of a string that has one of these values.
 fn one_of(words: &[&'static str], what: &str) -> RefOr<Schema> {
     let text = ObjectBuilder::new().schema_type(Type::String).enum_values(Some(words.iter().copied()));
     text.description(Some(what.trim())).into()
@@ -20,7 +20,7 @@ macro_rules! words {
         pub enum $name {}
 
         impl $name {
-            /// All of them.
+            /// All values.
             pub const ALL: &[&'static str] = &[$($word),+];
         }
 
@@ -39,55 +39,55 @@ macro_rules! words {
 }
 
 words! {
-    /// Where an order is.
+    /// Status of an order. READY orders are packed, and RETURNED orders have been given back to the main backend.
     OrderStatusWord: "ACCEPTED" "IN_PROGRESS" "READY" "COLLECTED" "CANCELLED" "FAILED" "RETURNED";
-    /// Where an order is, in the four words that every client knows.
+    /// Simplified status of an order, with only four values.
     ClassicStatusWord: "new" "in_progress" "completed" "failed";
-    /// Which orders a list holds: all, by whether they are open, by status, or by one of the four classic words.
+    /// Filter for orders: all, open, ended, one status, or one of the four classic values.
     StatusFilterWord: "all" "open" "ended" "accepted" "in_progress" "ready" "collected" "cancelled" "failed" "returned" "new" "completed";
-    /// Who placed an order: a client of this kitchen, or the main backend.
+    /// Origin of an order: placed at this kitchen, or assigned by the main backend.
     SourceWord: "local" "backend";
-    /// How far a pizza is.
+    /// Production state of a pizza.
     PizzaStateWord: "QUEUED" "PREPPING" "PREPPED" "LOADING" "BAKING" "BAKED" "UNLOADING" "UNLOADED" "SHELVED" "FINISHING" "FINISHED" "PACKED" "UNCERTAIN" "DISCARDED";
-    /// Who has a pizza.
+    /// Holder of a pizza. `between` means that it is being moved from one device to another.
     CustodyWord: "nobody" "device" "between" "counter" "unknown";
-    /// Why a pizza is not delivered.
+    /// Why a pizza was discarded.
     SpoiledWord: "BURNT" "DROPPED" "JUDGED_BAD" "STALE" "BAKE_FAILED" "LOST" "CANCELLED";
-    /// What a camera or a person says of a step.
+    /// Result of an inspection by a camera or a person.
     VerdictWord: "PASS" "FAIL" "UNSURE";
-    /// What a token allows.
+    /// Role of a token. It determines which requests are allowed.
     TokenRoleWord: "viewer" "operator" "shop" "backend" "admin";
-    /// What came of a request: `begun` is about to be tried by the cluster, and leaves another record if it fails.
+    /// Outcome of a request. `begun` means that a cluster change was attempted. If the change fails, a second record says so.
     AuditOutcomeWord: "done" "unchanged" "begun" "refused";
-    /// What a device is.
+    /// Kind of device.
     DeviceKindWord: "robot.before_oven" "oven" "robot.after_oven" "camera" "human";
-    /// How a device is, in one word.
+    /// Overall state of a device.
     DeviceStateWord: "IDLE" "BUSY" "HELD" "SUSPENDED" "SUSPECT" "LOST" "STUCK" "QUARANTINED" "DRAINING" "MAINTENANCE" "PENDING" "RETIRED";
-    /// Whether a device belongs to the kitchen.
+    /// Whether a device belongs to the kitchen and may get work.
     StandingWord: "PENDING" "ADOPTED" "DRAINING" "MAINTENANCE" "RETIRED";
-    /// Whether a device is alive.
+    /// Whether a device responds and makes progress.
     LifeWord: "LIVE" "SUSPECT" "LOST" "STUCK";
-    /// Who may move a device.
+    /// Operating mode of a device. The kitchen gives new work only to devices in AUTOMATIC mode.
     ModeWord: "AUTOMATIC" "INTERVENED" "MANUAL" "SERVICE" "STARTUP";
-    /// How a device says that it is.
+    /// Condition that the device reports, in PackML terms.
     ConditionWord: "IDLE" "EXECUTE" "HELD" "SUSPENDED" "STOPPED" "ABORTED";
-    /// How far a device is on its way back after a failure.
+    /// Progress of a device's recovery after a failure or restart.
     RecoveryWord: "READY" "CLEARING" "SELF_TEST" "TRIAL";
-    /// What a device can do.
+    /// Task that a device can perform.
     ActionWord: "prep" "load" "bake" "unload" "finish" "discard" "shelve" "inspect";
-    /// How a kitchen is.
+    /// State of a kitchen.
     KitchenStateWord: "NORMAL" "DEGRADED" "DRAINING" "OUT_OF_ORDER";
-    /// What bounds a line.
+    /// Limiting factor of the kitchen's production.
     BottleneckWord: "prep" "ovens" "finish" "the longest pizza";
-    /// What a person is asked.
+    /// Question that a person must answer.
     QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven";
-    /// What must still hold if any one after-oven robot is lost.
+    /// Capacity reserved in case a robot fails: none (off), enough to take all pizzas out of the ovens (shelf), or also enough to pack them (strict).
     NMinusOneWord: "off" "shelf" "strict";
-    /// What a replica is in its cluster.
+    /// Role of a replica in the Raft cluster.
     RoleWord: "learner" "follower" "candidate" "leader" "stopped";
-    /// Why a replica is not in charge, whoever leads.
+    /// Why a replica can't be in charge: a witness never can, and a replica in maintenance can't until maintenance ends.
     SidelineWord: "witness" "maintenance";
-    /// What happened.
+    /// Kind of event.
     EventWord: "in_charge" "rules_raised" "order_accepted" "order_changed" "pizza_changed" "pizza_discarded" "attempt_opened" "attempt_started" "attempt_unknown" "attempt_ended" "unverified" "device_announced" "device_changed" "device_failed" "escalated" "incident_raised" "incident_closed" "kitchen_changed" "recipe_changed" "token_added" "token_revoked";
 }
 
@@ -107,42 +107,42 @@ mod tests {
         Action, Condition, DeviceKind, Event, Life, Mode, OrderStatus, PizzaState, Source, Spoiled, Verdict,
     };
 
-    /// What the kitchen says it would have taken instead of this.
-    fn known_to<T: DeserializeOwned>(nonsense: Value) -> Vec<String> {
-        let refused = serde_json::from_value::<T>(nonsense).err().expect("it is none").to_string();
+    /// Returns the values that the kitchen's enum accepts, as listed in the error message for an invalid value.
+    fn values_of_enum<T: DeserializeOwned>(nonsense: Value) -> Vec<String> {
+        let refused = serde_json::from_value::<T>(nonsense).err().expect("the value is invalid").to_string();
         refused.split('`').skip(3).step_by(2).map(ToOwned::to_owned).collect()
     }
 
-    /// The kitchen reads each of the words, and names no other when it refuses one.
-    fn are_those_of<T: DeserializeOwned>(words: &[&str]) {
+    /// Checks that the kitchen's enum accepts exactly these values.
+    fn assert_enum_has_values<T: DeserializeOwned>(words: &[&str]) {
         for word in words {
             serde_json::from_value::<T>(json!(word)).unwrap_or_else(|e| panic!("{word}: {e}"));
         }
-        assert_eq!(known_to::<T>("no such word".into()).len(), words.len(), "{words:?}");
+        assert_eq!(values_of_enum::<T>("no such word".into()).len(), words.len(), "{words:?}");
     }
 
     #[test]
-    fn the_description_has_the_words_of_the_kitchen() {
-        are_those_of::<OrderStatus>(OrderStatusWord::ALL);
-        are_those_of::<Source>(SourceWord::ALL);
-        are_those_of::<Spoiled>(SpoiledWord::ALL);
-        are_those_of::<Verdict>(VerdictWord::ALL);
-        are_those_of::<Role>(TokenRoleWord::ALL);
-        are_those_of::<DeviceKind>(DeviceKindWord::ALL);
-        are_those_of::<Standing>(StandingWord::ALL);
-        are_those_of::<Life>(LifeWord::ALL);
-        are_those_of::<Mode>(ModeWord::ALL);
-        are_those_of::<Condition>(ConditionWord::ALL);
-        are_those_of::<Action>(ActionWord::ALL);
-        are_those_of::<KitchenState>(KitchenStateWord::ALL);
-        are_those_of::<NMinusOne>(NMinusOneWord::ALL);
+    fn api_values_match_kitchen_enums() {
+        assert_enum_has_values::<OrderStatus>(OrderStatusWord::ALL);
+        assert_enum_has_values::<Source>(SourceWord::ALL);
+        assert_enum_has_values::<Spoiled>(SpoiledWord::ALL);
+        assert_enum_has_values::<Verdict>(VerdictWord::ALL);
+        assert_enum_has_values::<Role>(TokenRoleWord::ALL);
+        assert_enum_has_values::<DeviceKind>(DeviceKindWord::ALL);
+        assert_enum_has_values::<Standing>(StandingWord::ALL);
+        assert_enum_has_values::<Life>(LifeWord::ALL);
+        assert_enum_has_values::<Mode>(ModeWord::ALL);
+        assert_enum_has_values::<Condition>(ConditionWord::ALL);
+        assert_enum_has_values::<Action>(ActionWord::ALL);
+        assert_enum_has_values::<KitchenState>(KitchenStateWord::ALL);
+        assert_enum_has_values::<NMinusOne>(NMinusOneWord::ALL);
         for word in StatusFilterWord::ALL {
             assert!(word.parse::<crate::http::views::order::StatusFilter>().is_ok(), "{word}");
         }
-        // A discarded pizza is no pizza of the state any more: the word is the API's own.
-        are_those_of::<PizzaState>(&PizzaStateWord::ALL[..PizzaStateWord::ALL.len() - 1]);
+        // DISCARDED exists only in the API. The kitchen's state does not contain discarded pizzas.
+        assert_enum_has_values::<PizzaState>(&PizzaStateWord::ALL[..PizzaStateWord::ALL.len() - 1]);
         assert_eq!(PizzaState::ALL.map(|s| word(&s)), PizzaStateWord::ALL[..13]);
-        assert_eq!(known_to::<Event>(json!({ "event": "no such word" })), EventWord::ALL);
+        assert_eq!(values_of_enum::<Event>(json!({ "event": "no such word" })), EventWord::ALL);
         let bounds = [Bottleneck::Prep, Bottleneck::Bake, Bottleneck::Finish, Bottleneck::LongestJob];
         assert_eq!(bounds.map(Bottleneck::as_str), BottleneckWord::ALL);
     }

@@ -1,71 +1,75 @@
-//! What the backend answered, as commands for the log.
+//! Converts the backend's answers into commands for the log.
 //!
-//! `plan` is a decider: it reads the kitchen and returns what to propose, in this order: configuration first (orders may name its recipes), then
-//! the lease with revocations and acknowledgements, then new orders. What comes twice is left out or absorbed by apply.
+//! `plan` reads the kitchen and returns the commands in the order in which they must be proposed. Configuration comes
+//! first, because orders may refer to its recipes. Then come the lease, revocations and acknowledgements, and finally
+//! new orders. Duplicates are omitted here, or ignored when the commands are applied.
 
 use futures::future::join_all;
 
-use brigade_kitchen::assignment::Followed;
+use brigade_kitchen::assignment::ConfigurationVersion;
 use brigade_kitchen::feed::News;
 use brigade_kitchen::{
-    Asked, AssignedOrder, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Recipe, RecipeId, Reply, Settings,
+    AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Recipe, RecipeId, Reply,
+    Settings,
 };
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held};
 use brigade_replica::RaftNode;
 
-/// What to propose.
+/// Commands to propose.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Plan {
-    /// Recipes and settings, each with its name.
+    /// Names of recipes and settings, each with its command or the reason why it can't be parsed.
     pub configuration: Vec<(String, Result<Command, String>)>,
-    /// The rest but the orders; none if nothing in it is new.
+    /// Everything else in the answer, such as the lease and acknowledgements. None if nothing has changed.
     pub follow: Option<BackendAnswer>,
-    /// Orders that are not here yet.
+    /// Orders that the kitchen does not have yet.
     pub orders: Vec<AssignedOrder>,
 }
 
-/// Why an answer was not followed.
+/// Reason why an answer was not applied.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// It claims to answer a question from the future.
-    #[error("it answers a question of {as_of} ms, and it is {now} ms now")]
+    /// The answer claims to belong to a request from the future.
+    #[error("it belongs to a request from {as_of} ms, but the kitchen's time is only {now} ms")]
     FromTheFuture {
-        /// The answer's.
+        /// Time of the request, according to the answer.
         as_of: Millis,
         /// The kitchen's time.
         now: Millis,
     },
-    /// The answer acknowledges or configures something that can't exist.
-    #[error("{what} is {said}, and the kitchen is at {known}: the answer is not followed")]
+    /// A number in the answer is higher than possible.
+    #[error("{what} is {said}, but the kitchen is only at {known}: the answer was ignored")]
     Ahead {
-        /// The field.
+        /// Name of the field.
         what: &'static str,
-        /// What the answer says.
+        /// Value in the answer.
         said: u64,
-        /// The highest number that the kitchen has sent or follows.
+        /// The highest number that the kitchen has sent or applied.
         known: u64,
     },
-    /// The log took it not, or not in time: the next exchange repeats it.
-    #[error("an entry did not go through: {0}")]
+    /// An entry was not confirmed in time. The next exchange proposes it again.
+    #[error("an entry was not confirmed: {0}")]
     Log(#[from] brigade_replica::ProposeError),
 }
 
-/// Limits on what the main backend may decide.
+/// Limits on the changes that the main backend may make.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Terms {
-    /// How long before the end of its lease an order of the backend is not begun any more, in milliseconds.
+pub struct ChangeLimits {
+    /// Safety margin at the end of the assignment lease, in milliseconds. During this time, the kitchen starts no
+    /// backend orders.
     pub margin_ms: Millis,
     /// Whether the backend may change recipes and settings.
     pub accept_configuration: bool,
 }
 
-/// Follows an answer, under the epoch of the node in charge. What it changes is on record as asked for by the main backend.
-pub async fn heed(
+/// Applies an answer under the epoch of the node in charge. `asked` identifies the author of the changes for the audit
+/// log.
+pub async fn follow_answer(
     node: &RaftNode,
     epoch: Epoch,
-    terms: Terms,
-    asked: &Asked,
+    change_limits: ChangeLimits,
+    asked: &AuditContext,
     answer: ExchangeAnswer,
 ) -> Result<(), Error> {
     let now = node.now();
@@ -73,9 +77,10 @@ pub async fn heed(
         return Err(Error::FromTheFuture { as_of: answer.as_of, now });
     }
     node.with_kitchen(|kitchen| check(kitchen, &answer))?;
-    let mut plan = node.with_kitchen(|kitchen| plan(kitchen, &answer, terms.margin_ms));
-    if !plan.configuration.is_empty() && !terms.accept_configuration {
-        let why = "this site does not accept it: see accept_configuration in [backend] of its nodes' files".to_owned();
+    let mut plan = node.with_kitchen(|kitchen| plan(kitchen, &answer, change_limits.margin_ms));
+    if !plan.configuration.is_empty() && !change_limits.accept_configuration {
+        let why = "this kitchen does not accept it: set accept_configuration in [backend] on its nodes to allow it"
+            .to_owned();
         plan.configuration = vec![("configuration".to_owned(), Err(why))];
     }
     let mut refused = Vec::new();
@@ -103,11 +108,12 @@ pub async fn heed(
     Ok(())
 }
 
-/// Most configuration changes that a backend can make between two exchanges. A version beyond that would keep the kitchen from following any
-/// later one.
+/// Maximum number of configuration changes between two exchanges. If the kitchen accepted a version that is too high,
+/// it would ignore all later configurations.
 const VERSIONS_MAX: u64 = 10_000;
 
-/// Refuses an answer that acknowledges what was never told, or whose configuration has a version that no backend can have reached.
+/// Rejects an answer that acknowledges something that the kitchen never sent, or whose configuration version is
+/// impossibly high.
 fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
     let meta = kitchen.meta();
     let followed = meta.backend.configuration.version;
@@ -123,20 +129,21 @@ fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
     }
 }
 
-/// What an answer means for this kitchen.
+/// Returns the commands that apply an answer to this kitchen.
 pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Plan {
     let is_here = |order: &Id, assignment: u64| {
         order_id(order).and_then(|id| kitchen.order(&id)).is_some_and(|o| o.is_assigned(assignment))
     };
-    // What is told already is under way to the backend: it has not heard yet that the order ended, or went back.
-    let is_told = |order: &Id, number: u64| {
+    // Returns true if the backend has not yet acknowledged the latest news about this assignment. Until it has, it may
+    // still assign an order that this kitchen has already closed or returned.
+    let has_pending_news = |order: &Id, number: u64| {
         let same = |news: &News| match news {
             News::Order { order: id, assignment, .. } => id.as_str() == order.as_str() && *assignment == number,
             News::Starting { .. } | News::Kitchen { .. } | News::Escalation { .. } => false,
         };
         kitchen.feed().any(|o| same(&o.news))
     };
-    let is_new = |order: &Id, number: u64| !is_here(order, number) && !is_told(order, number);
+    let is_new = |order: &Id, number: u64| !is_here(order, number) && !has_pending_news(order, number);
     let assigned = answer.assignments.iter().filter(|a| is_new(&a.order, a.assignment));
     let orders: Vec<AssignedOrder> = assigned
         .filter_map(|a| {
@@ -154,7 +161,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     }
 }
 
-/// None when it would change nothing: an idle kitchen writes no entry for an exchange.
+/// Returns None if nothing would change, so that exchanges add no entries to the log of an idle kitchen.
 fn follow(
     kitchen: &Kitchen,
     answer: &ExchangeAnswer,
@@ -177,7 +184,7 @@ fn follow(
         logged: answer.logs_acknowledged.filter(|index| *index > standing.logged),
         revoked: answer.revoked.iter().filter_map(here).collect(),
         cancelled: cancelled.collect(),
-        configuration: configuration.map(|c| Followed { version: c.version, refused: None }),
+        configuration: configuration.map(|c| ConfigurationVersion { version: c.version, refused: None }),
     };
     let waits = has_new || kitchen.orders().any(brigade_kitchen::Order::is_returnable);
     let renews = waits && follow.lease_until > standing.lease_until;
@@ -191,7 +198,7 @@ fn order_id(id: &Id) -> Option<OrderId> {
     id.as_str().parse().ok()
 }
 
-/// A configuration as commands. What can't be understood is told back and changes nothing.
+/// Converts a configuration into commands. Items that can't be parsed change nothing and are reported to the backend.
 fn commands(kitchen: &Kitchen, configuration: &Configuration) -> Vec<(String, Result<Command, String>)> {
     let mut commands: Vec<_> = configuration
         .recipes
@@ -207,16 +214,16 @@ fn commands(kitchen: &Kitchen, configuration: &Configuration) -> Vec<(String, Re
 
 fn recipe(name: &Id, body: &serde_json::Value) -> Result<Recipe, String> {
     let mut body = body.clone();
-    let fields = body.as_object_mut().ok_or("a recipe is a JSON object")?;
+    let fields = body.as_object_mut().ok_or("a recipe must be a JSON object")?;
     fields.insert("id".to_owned(), name.as_str().into());
     fields.remove("version");
     serde_json::from_value(body).map_err(|error| error.to_string())
 }
 
-/// The present settings with what the configuration changes.
+/// Returns the current settings with the configuration's changes.
 fn settings(present: &Settings, configuration: &Configuration) -> Result<Settings, String> {
     let mut all = serde_json::to_value(present).map_err(|error| error.to_string())?;
-    let fields = all.as_object_mut().ok_or("settings are a JSON object")?;
+    let fields = all.as_object_mut().ok_or("settings must be a JSON object")?;
     fields.extend(configuration.settings.iter().map(|(name, value)| (name.clone(), value.clone())));
     serde_json::from_value(all).map_err(|error| error.to_string())
 }

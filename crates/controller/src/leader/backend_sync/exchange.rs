@@ -1,4 +1,4 @@
-//! One exchange over HTTP. Knows nothing of what is in it.
+//! Performs exchanges with the backend over HTTP, without interpreting their content.
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
@@ -10,33 +10,34 @@ use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeReque
 
 use super::Options;
 
-/// Longer than the backend takes to look something up and write it.
+/// Timeout for a response, in addition to the requested waiting time. This is more time than the backend needs to
+/// access its database.
 const ANSWER_LIMIT: Duration = Duration::from_secs(10);
 
-/// The longest answer, in bytes: some thousand orders.
+/// Maximum size of a response, in bytes. This is enough for several thousand orders.
 const ANSWER_BYTES_MAX: usize = 8 << 20;
 
 /// Why an exchange failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// Nobody answered.
-    #[error("no answer: {0}")]
+    /// The backend did not respond.
+    #[error("no response: {0}")]
     Unreachable(String),
-    /// The backend said no.
-    #[error("it answered {status}: {detail}")]
+    /// The backend responded with an error status.
+    #[error("the backend responded with {status}: {detail}")]
     Refused {
         /// HTTP status.
         status: StatusCode,
-        /// What it says.
+        /// Beginning of the response body.
         detail: String,
     },
-    /// That is no answer.
-    #[error("its answer can't be read: {0}")]
+    /// The response does not contain a valid answer.
+    #[error("the response can't be read: {0}")]
     Unreadable(String),
 }
 
-/// The line to the backend.
-pub struct Line {
+/// HTTP client for the instances of the backend.
+pub struct BackendClient {
     client: reqwest::Client,
     urls: Vec<String>,
     present: AtomicUsize,
@@ -44,27 +45,27 @@ pub struct Line {
     token: String,
 }
 
-impl Line {
-    /// A line to the first instance.
+impl BackendClient {
+    /// Creates a client that starts with the first instance.
     pub fn new(options: &Options, kitchen: &str) -> Self {
         let builder = options.dialer.http().redirect(reqwest::redirect::Policy::none());
         let builder = builder.pool_idle_timeout(Duration::from_secs(30));
-        let client = builder.build().expect("a client without files needs nothing that can fail");
+        let client = builder.build().expect("the options of the HTTP client are valid");
         let urls = options.urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
         Self { client, urls, present: AtomicUsize::new(0), kitchen: kitchen.to_owned(), token: options.token.clone() }
     }
 
-    /// The instance that is asked at present.
+    /// Returns the URL of the current instance.
     pub fn url(&self) -> &str {
         &self.urls[self.present.load(Relaxed) % self.urls.len()]
     }
 
-    /// Another instance may be luckier.
+    /// Switches to the next instance.
     pub fn next_url(&self) {
         self.present.fetch_add(1, Relaxed);
     }
 
-    /// Asks, and waits up to `wait_ms` for something to be told.
+    /// Sends a request. The backend may wait for news for up to `wait_ms` milliseconds before it responds.
     pub async fn exchange(&self, request: &ExchangeRequest, wait_ms: Millis) -> Result<ExchangeAnswer, Error> {
         let unreachable = |error: reqwest::Error| Error::Unreachable(innermost(&error));
         let url = format!("{}/v1/kitchens/{}/exchange", self.url(), self.kitchen);
@@ -82,14 +83,14 @@ impl Line {
         let answer: ExchangeAnswer =
             serde_json::from_slice(&body).map_err(|error| Error::Unreadable(error.to_string()))?;
         if answer.v != EXCHANGE_VERSION {
-            let what = format!("it has version {}, this release reads {EXCHANGE_VERSION}", answer.v);
+            let what = format!("it has version {}, but this release reads version {EXCHANGE_VERSION}", answer.v);
             return Err(Error::Unreadable(what));
         }
         Ok(answer)
     }
 }
 
-/// The cause that says most: reqwest's own text names the URL again.
+/// Returns the innermost cause of an error. It is the most specific, and reqwest's own message would repeat the URL.
 fn innermost(error: &reqwest::Error) -> String {
     let mut cause: &dyn std::error::Error = error;
     while let Some(next) = cause.source() {

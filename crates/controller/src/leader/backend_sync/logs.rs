@@ -1,4 +1,5 @@
-//! What happened, as lines for the backend. The cursor is in the replicated state, so the next tenure goes on where this one stopped.
+//! Converts the kitchen's events into log lines for the backend. The cursor is part of the replicated state, so the
+//! next node in charge continues where this one stopped.
 
 use serde_json::Value;
 use tokio::time::Instant;
@@ -10,24 +11,25 @@ use brigade_replica::{EventsError, Observed, RaftNode};
 
 use super::LOGS_EVERY;
 
-/// When they were last told.
+/// Schedule for sending log lines.
 #[derive(Default)]
 pub struct Logs {
-    told_at: Option<Instant>,
+    sent_at: Option<Instant>,
 }
 
 impl Logs {
-    /// The next lines, if it is time for them.
+    /// Returns the next lines if it is time to send them. Otherwise, returns none.
     pub async fn due(&mut self, shared: &Shared) -> Vec<LogLine> {
-        if self.told_at.is_some_and(|at| at.elapsed() < LOGS_EVERY) {
+        if self.sent_at.is_some_and(|at| at.elapsed() < LOGS_EVERY) {
             return Vec::new();
         }
-        self.told_at = Some(Instant::now());
+        self.sent_at = Some(Instant::now());
         lines(&shared.node).await
     }
 }
 
-/// The next lines that the backend does not have. Lines that have fallen off the ring are left out: the ring covers some hours.
+/// Returns the next lines that the backend has not acknowledged. Lines that are no longer in the ring buffer of events,
+/// which covers several hours, are skipped.
 pub async fn lines(node: &RaftNode) -> Vec<LogLine> {
     let (after, node) = (node.with_kitchen(|k| k.meta().backend.logged), node.clone());
     let read = move || match node.events_after(after, EXCHANGE_ITEMS_MAX) {
@@ -38,7 +40,7 @@ pub async fn lines(node: &RaftNode) -> Vec<LogLine> {
     let mut lines = Vec::new();
     for entry in observed.unwrap_or_default() {
         let more = lines_of(&entry);
-        // All lines of an index go together: the cursor is an index.
+        // All lines of an entry are sent together, because the cursor is a log index.
         if !lines.is_empty() && lines.len() + more.len() > EXCHANGE_ITEMS_MAX {
             break;
         }
@@ -47,12 +49,13 @@ pub async fn lines(node: &RaftNode) -> Vec<LogLine> {
     lines
 }
 
-/// The lines of one entry.
+/// Returns the lines of one entry.
 pub fn lines_of(entry: &Observed) -> Vec<LogLine> {
     entry.events.iter().map(|event| line(entry, event)).collect()
 }
 
-/// An event in words: its name, what it is about, and the rest as `name value`.
+/// Converts an event to a log line, which contains the event's name, its order and device, and the other fields as
+/// `name value`.
 fn line(entry: &Observed, event: &Event) -> LogLine {
     let mut line = LogLine { index: entry.index, wall: entry.wall, ..LogLine::default() };
     let Ok(Value::Object(fields)) = serde_json::to_value(event) else { return line };
@@ -76,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_becomes_a_line_that_can_be_searched_by_order_and_device() {
+    fn log_line_for_device_event_contains_device_id() {
         let event = Event::DeviceChanged {
             device: "b1".parse().unwrap(),
             state: "LOST".to_owned(),

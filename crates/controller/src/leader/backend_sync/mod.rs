@@ -1,9 +1,13 @@
-//! The sync worker: keeps the kitchen and the main backend in step. Runs in the tenure alone, so only the node in charge speaks to the backend.
+//! Synchronizes the kitchen with the main backend. This worker runs only during a tenure, so only the node in charge
+//! communicates with the backend.
 //!
-//! Two loops over the one exchange (`protocol::exchange`): `pull` waits at the backend for orders, and renews the assignment lease; `push`
-//! brings outcomes, state and logs as they come. Each repeats itself until it is answered, and everything that must survive a change of charge is
-//! in the replicated state: outcomes until they are acknowledged, the cursor of the logs, the lease. Without the backend the kitchen goes on.
-//! In poll mode the backend comes to the API instead (`http::backend`), with the same `request` and `answer`.
+//! Two loops use the same exchange (`protocol::exchange`). `pull` keeps a request open at the backend to receive
+//! orders, and renews the assignment lease. `push` sends new outcomes, state and logs. Each loop repeats its request
+//! until the backend responds.
+//!
+//! The replicated state holds everything that the next node in charge needs: unacknowledged outcomes, the cursor of the
+//! logs, and the lease. If the backend is unreachable, the kitchen keeps working. In poll mode, the backend calls the
+//! kitchen's API instead (`http::backend`), with the same `request` and `answer`.
 
 pub mod answer;
 mod exchange;
@@ -19,7 +23,7 @@ use rand::Rng;
 use tokio::time::{Instant, sleep, timeout_at};
 use tracing::{info, warn};
 
-use brigade_kitchen::{Asked, Millis, Role};
+use brigade_kitchen::{AuditContext, Millis, Role};
 use brigade_net::clock::boottime_ms;
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, Report};
@@ -27,157 +31,167 @@ use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, Report};
 use super::status::BackendStatus;
 use super::tenure::Shared;
 
-use exchange::Line;
+use exchange::BackendClient;
 use logs::Logs;
-use request::What;
+use request::RequestContent;
 
-pub use answer::{Terms, heed};
+pub use answer::{ChangeLimits, follow_answer};
 pub use logs::{lines, lines_of};
 
-/// What a node needs to know of the backend.
+/// Options for exchanges with the main backend.
 #[derive(Clone)]
 pub struct Options {
-    /// `http://host:port` of its instances, tried in turn. Empty in poll mode: it comes here.
+    /// URLs of the backend's instances (`http://host:port`), which are tried in turn. Empty in poll mode, in which the
+    /// backend calls the kitchen.
     pub urls: Vec<String>,
-    /// The kitchen's token there.
+    /// Token with which the kitchen authenticates to the backend.
     pub token: String,
-    /// How it is reached.
+    /// TLS settings for connections to the backend.
     pub dialer: Dialer,
-    /// How long the backend keeps a question for orders waiting, in milliseconds.
+    /// Maximum time that the backend may keep a request for orders open, in milliseconds.
     pub wait_ms: Millis,
-    /// Limits on what its answers may decide.
-    pub terms: Terms,
+    /// Limits on the changes that the backend may make.
+    pub change_limits: ChangeLimits,
 }
 
-/// Without the token.
+/// Omits the token.
 impl std::fmt::Debug for Options {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "backend at {:?}, asked every {} ms", self.urls, self.wait_ms)
+        write!(f, "backend at {:?}, holds requests for up to {} ms", self.urls, self.wait_ms)
     }
 }
 
-/// The first pause after an exchange that failed, and the longest.
+/// Minimum and maximum pause after a failed exchange, in milliseconds.
 const RETRY_MS_MIN: Millis = 100;
 const RETRY_MS_MAX: Millis = 5_000;
 
-/// How often the kitchen's state is told: when it changed, and at the latest.
+/// Minimum interval between reports of the kitchen's state, and the interval between reports if the state does not
+/// change.
 const REPORT_CHANGED: Duration = Duration::from_secs(1);
-const REPORT_ANYWAY: Duration = Duration::from_secs(30);
+const REPORT_UNCHANGED: Duration = Duration::from_secs(30);
 
-/// How often what was logged is told.
+/// Interval between deliveries of log lines.
 const LOGS_EVERY: Duration = Duration::from_secs(2);
 
-/// Runs both loops until it is dropped.
+/// Runs both loops until this future is dropped.
 pub(super) async fn run(shared: Arc<Shared>) {
     let Some(options) = shared.options.backend.clone().filter(|o| !o.urls.is_empty()) else {
         return std::future::pending().await;
     };
-    let line = Line::new(&options, shared.options.kitchen.as_str());
-    tokio::join!(pull(&shared, &line, options.wait_ms), push(&shared, &line));
+    let client = BackendClient::new(&options, shared.options.kitchen.as_str());
+    tokio::join!(pull(&shared, &client, options.wait_ms), push(&shared, &client));
 }
 
-/// Waits at the backend for what is to be cooked.
-async fn pull(shared: &Arc<Shared>, line: &Line, wait_ms: Millis) {
+/// Requests orders from the backend, which may keep each request open for up to `wait_ms` milliseconds.
+async fn pull(shared: &Arc<Shared>, client: &BackendClient, wait_ms: Millis) {
     let mut pause = Pause::default();
     loop {
-        let request = request::build(shared, What::Held);
-        let answer = line.exchange(&request, wait_ms).await;
-        let ended = note(shared, line, &answer);
+        let request = request::build(shared, RequestContent::Held);
+        let answer = client.exchange(&request, wait_ms).await;
+        let ended = update_backend_status(shared, client, &answer);
         match answer {
             Ok(answer) => {
                 pause = Pause::default();
-                heed_own(shared, &request, answer).await;
+                follow_matching_answer(shared, &request, answer).await;
             }
-            Err(_) => pause.rest().await,
+            Err(_) => pause.wait().await,
         }
         if ended {
-            line.next_url();
+            client.next_url();
         }
     }
 }
 
-/// Brings what the backend must learn.
-async fn push(shared: &Arc<Shared>, line: &Line) {
+/// Sends outcomes, state and logs to the backend.
+async fn push(shared: &Arc<Shared>, client: &BackendClient) {
     let mut applied = shared.node.applied_watch();
     let (mut pause, mut logs, mut reports) = (Pause::default(), Logs::default(), Reports::default());
     loop {
         applied.borrow_and_update();
-        let mut request = request::build(shared, What::Outcomes);
+        let mut request = request::build(shared, RequestContent::Outcomes);
         request.report = reports.due(shared);
         request.logs = logs.due(shared).await;
         if request.outcomes.is_empty() && request.report.is_none() && request.logs.is_empty() {
-            // An error means that the replica ends; the tenure does then.
+            // An error means that the replica has stopped. The tenure is then about to end.
             let _ = timeout_at(Instant::now() + REPORT_CHANGED, applied.changed()).await;
             continue;
         }
-        match line.exchange(&request, 0).await {
+        match client.exchange(&request, 0).await {
             Ok(answer) => {
                 pause = Pause::default();
-                reports.told(request.report.take());
-                heed_own(shared, &request, answer).await;
+                reports.record_received(request.report.take());
+                follow_matching_answer(shared, &request, answer).await;
             }
-            Err(_) => pause.rest().await,
+            Err(_) => pause.wait().await,
         }
     }
 }
 
-/// The kitchen's state, told when it changed and now and then. It is looked at once a second at most: quotes are reckoned under the kitchen's lock.
+/// Schedule for reports of the kitchen's state. A report is due after each change, and at least every
+/// `REPORT_UNCHANGED`. The state is computed at most once a second, because the kitchen is locked while quotes are
+/// being computed.
 #[derive(Default)]
 struct Reports {
-    looked_at: Option<Instant>,
-    told: Option<(Report, Instant)>,
+    computed_at: Option<Instant>,
+    received: Option<(Report, Instant)>,
 }
 
 impl Reports {
-    /// The state, if it is to be told.
+    /// Returns the state if it must be reported now.
     fn due(&mut self, shared: &Shared) -> Option<Report> {
-        if self.looked_at.is_some_and(|at| at.elapsed() < REPORT_CHANGED) {
+        if self.computed_at.is_some_and(|at| at.elapsed() < REPORT_CHANGED) {
             return None;
         }
-        self.looked_at = Some(Instant::now());
+        self.computed_at = Some(Instant::now());
         let report = shared.node.with_kitchen(request::report);
-        let is_known = |(told, at): &(Report, Instant)| *told == report && at.elapsed() < REPORT_ANYWAY;
-        (!self.told.as_ref().is_some_and(is_known)).then_some(report)
+        let is_known = |(received, at): &(Report, Instant)| *received == report && at.elapsed() < REPORT_UNCHANGED;
+        (!self.received.as_ref().is_some_and(is_known)).then_some(report)
     }
 
-    /// The backend has it.
-    fn told(&mut self, report: Option<Report>) {
+    /// Records that the backend has received this report.
+    fn record_received(&mut self, report: Option<Report>) {
         if let Some(report) = report {
-            self.told = Some((report, Instant::now()));
+            self.received = Some((report, Instant::now()));
         }
     }
 }
 
-/// Who asks for what an answer changes.
-fn of_backend() -> Asked {
-    Asked { actor: "backend".to_owned(), role: Some(Role::Backend), ..Asked::default() }
+/// Returns the audit context for changes made by the backend.
+fn backend_audit_context() -> AuditContext {
+    AuditContext { actor: "backend".to_owned(), role: Some(Role::Backend), ..AuditContext::default() }
 }
 
-/// An answer to another question would put the lease wrong.
-async fn heed_own(shared: &Arc<Shared>, request: &ExchangeRequest, answer: ExchangeAnswer) {
-    let terms = shared.options.backend.as_ref().map(|o| o.terms).unwrap_or_default();
+/// Applies an answer if it belongs to this request. Any other answer is ignored, because its lease would end at the
+/// wrong time.
+async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest, answer: ExchangeAnswer) {
+    let change_limits = shared.options.backend.as_ref().map(|o| o.change_limits).unwrap_or_default();
     if answer.as_of != request.as_of {
-        return warn!("The backend answered a question that was not asked");
+        return warn!("Ignored an answer from the backend, because it belongs to another request");
     }
-    if let Err(why) = heed(&shared.node, shared.epoch, terms, &of_backend(), answer).await {
-        warn!(%why, "The backend's answer was not followed in full: {why}");
+    if let Err(why) = follow_answer(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await {
+        warn!(%why, "Did not apply the backend's answer in full: {why}");
     }
 }
 
-/// Keeps the status for API and metrics, and logs when the backend goes and comes. True when another instance should be tried.
-fn note(shared: &Shared, line: &Line, answer: &Result<ExchangeAnswer, exchange::Error>) -> bool {
+/// Updates the status for the API and metrics, and logs when the backend stops responding or responds again. Returns
+/// true if another instance should be tried.
+fn update_backend_status(
+    shared: &Shared,
+    client: &BackendClient,
+    answer: &Result<ExchangeAnswer, exchange::Error>,
+) -> bool {
     let before = shared.status.borrow().backend.clone().unwrap_or_default();
-    let mut after = BackendStatus { url: line.url().to_owned(), ..before.clone() };
+    let mut after = BackendStatus { url: client.url().to_owned(), ..before.clone() };
     match answer {
         Ok(_) => {
             if before.error.is_some() || before.heard_ms.is_none() {
-                info!(url = line.url(), "The backend answers");
+                info!(url = client.url(), "Connected to the backend");
             }
             (after.heard_ms, after.error) = (Some(boottime_ms()), None);
         }
         Err(error) => {
             if before.error.is_none() {
-                warn!(url = line.url(), %error, "The backend does not answer; the kitchen goes on: {error}");
+                warn!(url = client.url(), %error, "The exchange with the backend failed. The kitchen continues without it: {error}");
             }
             after.error = Some(error.to_string());
         }
@@ -186,7 +200,7 @@ fn note(shared: &Shared, line: &Line, answer: &Result<ExchangeAnswer, exchange::
     answer.is_err()
 }
 
-/// Jittered pauses, each up to twice as long as the one before.
+/// Exponential backoff with jitter.
 struct Pause {
     next_ms: Millis,
 }
@@ -198,8 +212,8 @@ impl Default for Pause {
 }
 
 impl Pause {
-    async fn rest(&mut self) {
-        // Kitchens that lost the backend at the same moment must not come back at the same moment.
+    async fn wait(&mut self) {
+        // Kitchens that lost their connections to the backend at the same time must not all reconnect at the same time.
         let ms = rand::rng().random_range(self.next_ms / 2..=self.next_ms);
         self.next_ms = (self.next_ms * 2).min(RETRY_MS_MAX);
         sleep(Duration::from_millis(ms)).await;

@@ -1,4 +1,4 @@
-//! What the kitchen tells the backend, from its state. Decides nothing.
+//! Builds requests to the backend from the kitchen's state.
 
 use std::collections::BTreeMap;
 
@@ -11,27 +11,27 @@ use brigade_protocol::exchange::{
 };
 use brigade_protocol::{Id, Millis};
 
-/// What a request is to carry.
+/// Content of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum What {
-    /// What the kitchen holds.
+pub enum RequestContent {
+    /// The orders that the kitchen holds.
     Held,
-    /// That, and what waits to be learned.
+    /// The orders that the kitchen holds, and the outcomes that the backend has not acknowledged.
     Outcomes,
 }
 
-/// A request of this tenure, at this moment.
-pub(super) fn build(shared: &Shared, what: What) -> ExchangeRequest {
-    // First the time: what the kitchen holds may only be newer than that.
+/// Builds a request from the current state and time.
+pub(super) fn build(shared: &Shared, what: RequestContent) -> ExchangeRequest {
+    // Read the time first: the state may be newer than `as_of`, but never older.
     let now = shared.node.now();
     shared.node.with_kitchen(|kitchen| of(kitchen, now, what))
 }
 
-/// A request, with the kitchen's time when it is written.
-pub fn of(kitchen: &Kitchen, now: Millis, what: What) -> ExchangeRequest {
+/// Builds a request. `now` is the kitchen's time.
+pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeRequest {
     let meta = kitchen.meta();
     let mut outcomes = Vec::new();
-    if what == What::Outcomes {
+    if what == RequestContent::Outcomes {
         outcomes = kitchen.feed().take(EXCHANGE_ITEMS_MAX).map(outcome).collect();
     }
     let held = kitchen.orders().filter_map(|o| Some(Held { order: id(&o.id), assignment: o.assignment?.number }));
@@ -49,14 +49,15 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: What) -> ExchangeRequest {
     }
 }
 
-/// Another one when the state was made anew, or came back from a backup.
+/// Returns the ID of the series in which outcomes are numbered. It changes when the kitchen's state is created from
+/// scratch or restored from a backup.
 fn series(kitchen: &Kitchen) -> Id {
     let name = format!("{:x}-{}", kitchen.meta().born_wall, kitchen.epoch().incarnation());
-    name.parse().expect("hexadecimal digits and a number are an id")
+    name.parse().expect("hexadecimal digits, a dash and a number form a valid ID")
 }
 
 fn id(order: &OrderId) -> Id {
-    order.as_str().parse().expect("an order id is an id")
+    order.as_str().parse().expect("every order ID is a valid ID")
 }
 
 fn outcome(outcome: &FeedOutcome) -> Outcome {
@@ -87,7 +88,8 @@ fn progress(status: OrderStatus) -> Progress {
     }
 }
 
-/// How the kitchen is. Spans are rounded to a second, so that a kitchen in which nothing happens says the same again.
+/// Returns the kitchen's state for the backend. Times are rounded up to whole seconds, so that the report of an idle
+/// kitchen does not change.
 pub fn report(kitchen: &Kitchen) -> Report {
     let (meta, status) = (kitchen.meta(), kitchen.status());
     let limit = kitchen.present_limit();
@@ -116,7 +118,7 @@ fn quotes(kitchen: &Kitchen) -> BTreeMap<Id, QuoteMs> {
     let round = |ms: Millis| ms.next_multiple_of(1_000);
     let quote = |id: &brigade_kitchen::RecipeId| {
         let quote = kitchen.quote(std::slice::from_ref(id), 0, None)?;
-        let name = id.as_str().parse().expect("a recipe id is an id");
+        let name = id.as_str().parse().expect("every recipe ID is a valid ID");
         Some((name, QuoteMs { p50_ms: round(quote.p50_ms), p95_ms: round(quote.p95_ms) }))
     };
     kitchen.recipes().filter_map(|r| quote(&r.id)).collect()

@@ -1,13 +1,13 @@
-//! What an answer of the backend means for a kitchen, and what the kitchen says of itself.
+//! Tests how a kitchen applies the backend's answers, and how it reports its own state.
 
 use brigade_kitchen::rows::InMemory;
 use brigade_kitchen::{Command, Entry, Kitchen, OrderStatus};
 use brigade_protocol::exchange::{Assignment, Configuration, ExchangeAnswer, Held, News, Progress};
 
 use super::answer::{Plan, plan};
-use super::request::{What, of, report};
+use super::request::{RequestContent, of, report};
 
-/// A kitchen with the built-in menu and nobody to cook.
+/// A kitchen with the built-in menu and no devices.
 struct Scene {
     kitchen: Kitchen,
     index: u64,
@@ -47,7 +47,7 @@ fn answer(assignments: Vec<Assignment>) -> ExchangeAnswer {
 }
 
 #[test]
-fn an_order_comes_with_a_lease_that_counts_from_the_question_less_the_margin() {
+fn plan_subtracts_margin_from_lease() {
     let scene = Scene::new();
     let plan = plan(&scene.kitchen, &answer(vec![assignment("o1", 1)]), 10_000);
     assert_eq!(plan.follow.map(|f| f.lease_until), Some(1_000 + 300_000 - 10_000));
@@ -55,48 +55,48 @@ fn an_order_comes_with_a_lease_that_counts_from_the_question_less_the_margin() {
 }
 
 #[test]
-fn an_answer_that_says_nothing_new_writes_nothing() {
+fn plan_for_repeated_answer_is_empty() {
     let mut scene = Scene::new();
     let first = plan(&scene.kitchen, &answer(vec![assignment("o1", 1)]), 0);
     scene.follow(first);
     let again = plan(&scene.kitchen, &answer(vec![assignment("o1", 1)]), 0);
     assert_eq!(again, Plan::default(), "the same answer twice");
     let later = ExchangeAnswer { as_of: 2_000, ..answer(vec![]) };
-    assert!(plan(&scene.kitchen, &later, 0).follow.is_some(), "a later one renews the lease of what waits");
+    assert!(plan(&scene.kitchen, &later, 0).follow.is_some(), "a later answer renews the lease for the waiting order");
 }
 
 #[test]
-fn an_idle_kitchen_writes_no_entry_for_an_exchange() {
+fn plan_for_idle_kitchen_is_empty() {
     let mut scene = Scene::new();
     let first = plan(&scene.kitchen, &answer(vec![]), 0);
-    assert!(first.follow.is_some(), "the first makes the backend known");
+    assert!(first.follow.is_some(), "the first answer makes the backend known to the kitchen");
     scene.follow(first);
     assert_eq!(plan(&scene.kitchen, &ExchangeAnswer { as_of: 5_000, ..answer(vec![]) }, 0), Plan::default());
 }
 
 #[test]
-fn what_the_kitchen_holds_and_tells_is_in_the_request() {
+fn request_contains_held_orders_and_outcomes() {
     let mut scene = Scene::new();
     let taken = plan(&scene.kitchen, &answer(vec![assignment("o1", 4)]), 0);
     scene.follow(taken);
-    let request = of(&scene.kitchen, 2_000, What::Outcomes);
+    let request = of(&scene.kitchen, 2_000, RequestContent::Outcomes);
     assert_eq!(request.held, [Held { order: "o1".parse().unwrap(), assignment: 4 }]);
     assert_eq!((request.first, request.as_of), (1, 2_000));
     let accepted = |n: &News| matches!(n, News::Order { status: Progress::Accepted, assignment: 4, .. });
     assert!(accepted(&request.outcomes[0].news));
-    assert!(of(&scene.kitchen, 2_000, What::Held).outcomes.is_empty());
+    assert!(of(&scene.kitchen, 2_000, RequestContent::Held).outcomes.is_empty());
     assert_eq!(scene.kitchen.orders().next().map(|o| o.status), Some(OrderStatus::Accepted));
 }
 
 #[test]
-fn a_kitchen_without_devices_quotes_nothing_and_says_that_it_is_out_of_order() {
+fn kitchen_without_devices_is_reported_as_out_of_order() {
     let report = report(&Scene::new().kitchen);
     assert_eq!(report.state, "OUT_OF_ORDER");
     assert!(report.status.starts_with("OUT_OF_ORDER(") && report.quotes.is_empty());
 }
 
 #[test]
-fn configuration_becomes_commands_and_what_can_not_be_read_is_told() {
+fn plan_reports_invalid_configuration_as_error() {
     let scene = Scene::new();
     let recipes = [
         (

@@ -1,8 +1,12 @@
-//! Orders as OpenTelemetry traces: where the time of an order went. Off unless `traces.endpoint` names a collector.
+//! Exports orders as OpenTelemetry traces, which show how long each step of an order took. Traces are sent only if
+//! `traces.endpoint` is set.
 //!
-//! A trace is made of an order's record, once it has ended, by the replica in charge. The record is replicated, so the trace is whole though replicas died
-//! meanwhile, and cooking never waits for it. It goes as OTLP in JSON over HTTP. The SDK's context, sampler and batches would have nothing to do
-//! here: no span is open while somebody works. Nothing that matters depends on a trace: one that can't be delivered is counted and forgotten.
+//! The leader builds the trace from the order's archived record after the order has been closed. The record is
+//! replicated, so the trace is complete even if replicas have failed in the meantime. The kitchen never waits for
+//! traces. Traces are sent as OTLP in JSON over HTTP. The OpenTelemetry SDK is not used, because its contexts, samplers
+//! and batches are meant for spans that are recorded while the work is in progress.
+//!
+//! Nothing important depends on traces. Traces that can't be delivered are counted and dropped.
 
 mod otlp;
 mod spans;
@@ -24,26 +28,27 @@ use brigade_kitchen::{ArchivedOrder, Event, OrderId};
 use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
-/// How long a collector may take.
+/// Timeout for a request to the collector.
 const LIMIT: Duration = Duration::from_secs(5);
 
-/// Where traces go.
+/// Options for sending traces.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Options {
-    /// A collector's OTLP/HTTP address: `http://host:4318`.
+    /// OTLP/HTTP URL of the collector, for example `http://host:4318`.
     pub endpoint: String,
-    /// Who signs its certificate (PEM), for `https://`; None: whom this machine trusts.
+    /// CA certificate (PEM) for verifying the collector's certificate, if `endpoint` begins with `https://`. None: the
+    /// system's trust store is used.
     #[serde(default)]
     pub ca: Option<PathBuf>,
 }
 
 impl Options {
-    /// What contradicts itself, in one sentence.
+    /// Returns the error in these options, if there is one.
     pub fn fault(&self) -> Option<String> {
         let is_url = reqwest::Url::parse(&self.endpoint).is_ok_and(|url| ["http", "https"].contains(&url.scheme()));
         if !is_url {
-            return Some(format!("traces.endpoint: {:?} is no URL: use http://host:4318", self.endpoint));
+            return Some(format!("traces.endpoint: {:?} is not a URL: use http://host:4318", self.endpoint));
         }
         self.dialer().err().map(|error| format!("traces.ca: {error}"))
     }
@@ -53,10 +58,10 @@ impl Options {
     }
 }
 
-/// Traces what ends while this replica leads, until `stop`.
+/// Sends the traces of orders that are closed while this replica is the leader, until `stop` is cancelled.
 pub async fn follow(node: RaftNode, kitchen: String, options: Options, stop: CancellationToken) {
     let dialer = options.dialer().unwrap_or_default();
-    let http = dialer.http().timeout(LIMIT).build().expect("a client without files needs nothing that can fail");
+    let http = dialer.http().timeout(LIMIT).build().expect("the options of the HTTP client are valid");
     let url = format!("{}/v1/traces", options.endpoint.trim_end_matches('/'));
     let mut events = node.subscribe_events();
     loop {
@@ -64,28 +69,32 @@ pub async fn follow(node: RaftNode, kitchen: String, options: Options, stop: Can
             () = stop.cancelled() => return,
             observed = events.recv() => observed,
         };
-        let ended = match observed {
-            Ok(observed) => ended(&observed.events),
+        let closed = match observed {
+            Ok(observed) => closed_orders(&observed.events),
             Err(RecvError::Closed) => return,
             Err(RecvError::Lagged(entries)) => {
-                warn!(entries, "Traces fell behind: what ended in {entries} entries has none");
+                warn!(
+                    entries,
+                    "Traces fell behind: {entries} log entries were skipped, and orders closed in them have no traces"
+                );
                 continue;
             }
         };
-        for order in ended.into_iter().filter(|_| node.is_leading()) {
+        for order in closed.into_iter().filter(|_| node.is_leading()) {
             let sent = send(&node, &kitchen, &http, &url, &order).await;
             let result = if sent.is_ok() { "sent" } else { "lost" };
             metrics::counter!("brigade_traces_total", "result" => result).increment(1);
             if let Err(why) = sent {
-                debug!(order = %order, why, "The trace of order {order} is lost: {why}");
+                debug!(order = %order, why, "Could not send the trace of order {order}: {why}");
             }
         }
     }
 }
 
-/// The orders that ended with an entry. One that is collected ended before, when it was ready.
-fn ended(events: &[Event]) -> BTreeSet<OrderId> {
-    let ended = |event: &Event| match event {
+/// Returns the orders that these events report as closed. Orders that have just been collected are omitted, because
+/// they were already closed when they became ready.
+fn closed_orders(events: &[Event]) -> BTreeSet<OrderId> {
+    let closed = |event: &Event| match event {
         Event::OrderChanged { order, status }
             if !status.is_open() && *status != brigade_kitchen::OrderStatus::Collected =>
         {
@@ -93,7 +102,7 @@ fn ended(events: &[Event]) -> BTreeSet<OrderId> {
         }
         _ => None,
     };
-    events.iter().filter_map(ended).collect()
+    events.iter().filter_map(closed).collect()
 }
 
 async fn send(
@@ -104,9 +113,13 @@ async fn send(
     order: &OrderId,
 ) -> Result<(), String> {
     let bytes = node.archive_get(&archive_key(order)).map_err(|error| error.to_string())?;
-    let bytes = bytes.ok_or("it is not in the archive")?;
+    let bytes = bytes.ok_or("the order is not in the archive")?;
     let archived: ArchivedOrder = decode(&bytes).map_err(|error| error.to_string())?;
     let body = otlp::document(kitchen, node.node_id(), &spans::of(kitchen, &archived));
-    let answer = http.post(url).json(&body).send().await.map_err(|error| error.to_string())?;
-    if answer.status().is_success() { Ok(()) } else { Err(format!("the collector answered {}", answer.status())) }
+    let response = http.post(url).json(&body).send().await.map_err(|error| error.to_string())?;
+    if response.status().is_success() {
+        Ok(())
+    } else {
+        Err(format!("the collector responded with {}", response.status()))
+    }
 }

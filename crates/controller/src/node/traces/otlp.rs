@@ -1,4 +1,5 @@
-//! Spans in the JSON form of OTLP 1 (`ExportTraceServiceRequest` of opentelemetry-proto): ids in hexadecimal, 64-bit numbers as text.
+//! Converts spans into the JSON format of OTLP 1 (`ExportTraceServiceRequest` of opentelemetry-proto): IDs in
+//! hexadecimal, 64-bit numbers as text.
 
 use serde_json::{Value, json};
 
@@ -6,7 +7,7 @@ use brigade_kitchen::NodeId;
 
 use super::spans::{Scope, Span};
 
-/// A status of OTLP: 1 is OK, 2 is an error.
+/// Returns an OTLP status: 1 is OK, 2 is an error.
 fn status(good: bool) -> Value {
     json!({ "code": if good { 1 } else { 2 } })
 }
@@ -26,7 +27,8 @@ fn span(span: &Span) -> Value {
         "spanId": span.id,
         "parentSpanId": span.parent,
         "name": span.name,
-        // INTERNAL for what the controllers did; CONSUMER for who was told by a message.
+        // INTERNAL (1) for the work of the controllers. CONSUMER (5) for the work of the devices, because a message
+        // starts it.
         "kind": if span.scope == Scope::Kitchen { 1 } else { 5 },
         "startTimeUnixNano": nanos(span.start_ms),
         "endTimeUnixNano": nanos(span.end_ms.max(span.start_ms)),
@@ -36,7 +38,7 @@ fn span(span: &Span) -> Value {
     })
 }
 
-/// What a collector takes: the controllers' spans, and the devices' as a service of their own.
+/// Returns the request body for a collector. Controllers and devices appear as separate services.
 pub fn document(kitchen: &str, node: NodeId, spans: &[Span]) -> Value {
     let node = node.to_string();
     let of = |scope: Scope, service: &str| {

@@ -1,12 +1,14 @@
-//! An order's record as spans: the order, its pizzas, each try at a step, and within it the device's own work. Pure.
+//! Converts an order's record into spans for the order, its pizzas, each attempt, and the device's own work within the
+//! attempt. Contains only pure functions.
 //!
-//! Ids are digests of names, so that a trace made twice (by two replicas, after a failover) is one trace, and whoever knows an order finds it.
+//! IDs are derived from names by hashing. If two replicas build the same trace after a failover, the IDs are therefore
+//! the same. The trace ID can be computed from the order ID.
 
 use brigade_kitchen::pizza::{Judgement, PastAttempt};
 use brigade_kitchen::{ArchivedOrder, Millis};
 use brigade_net::secret;
 
-/// Who did what a span shows.
+/// The part of the system that did the work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     /// The controllers.
@@ -15,44 +17,40 @@ pub enum Scope {
     Device,
 }
 
-/// One span. Times are wall time in milliseconds since 1970.
+/// One span. Times are wall-clock times in milliseconds since 1970.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Span {
-    /// The order's, in 32 hexadecimal digits.
+    /// ID of the order's trace: 32 hexadecimal digits.
     pub trace: String,
-    /// Its own, in 16.
+    /// ID of this span: 16 hexadecimal digits.
     pub id: String,
-    /// What it is part of; empty for the order.
+    /// ID of the parent span. Empty for the order's span.
     pub parent: String,
-    /// For people.
+    /// Display name.
     pub name: String,
-    /// Who did it.
     pub scope: Scope,
-    /// When it began.
     pub start_ms: u64,
-    /// When it was over.
     pub end_ms: u64,
-    /// Whether it went well.
+    /// True if the work succeeded.
     pub good: bool,
-    /// What else is known.
     pub attributes: Vec<(&'static str, String)>,
-    /// What happened in it.
+    /// Events within the span, each with its time.
     pub events: Vec<(u64, String)>,
 }
 
-/// The first digits of a digest: 16 bytes for a trace, 8 for a span.
+/// Returns the first `bytes` bytes of a hash as hexadecimal digits. Trace IDs have 16 bytes, and span IDs have 8.
 fn digest(parts: &[&str], bytes: usize) -> String {
     let mut digits = secret::digest(&parts.join("\u{1f}"));
     digits.truncate(2 * bytes);
     digits
 }
 
-/// The trace of an order: what monitoring is asked for by who knows the order's id.
+/// Returns the ID of an order's trace. With this ID, the trace can be found in the monitoring system.
 pub fn trace_id(kitchen: &str, order: &str) -> String {
     digest(&[kitchen, order], 16)
 }
 
-/// All spans of an order that ended.
+/// Returns all spans of a closed order.
 pub fn of(kitchen: &str, archived: &ArchivedOrder) -> Vec<Span> {
     let order = &archived.order;
     let trace =
@@ -70,7 +68,7 @@ pub fn of(kitchen: &str, archived: &ArchivedOrder) -> Vec<Span> {
     std::iter::once(root).chain(spans).collect()
 }
 
-/// What all spans of a trace share.
+/// Values that all spans of a trace share.
 struct Trace {
     id: String,
     placed_at: Millis,
@@ -78,7 +76,7 @@ struct Trace {
 }
 
 impl Trace {
-    /// Wall time of a kitchen moment.
+    /// Converts kitchen time to wall-clock time.
     fn wall(&self, at: Millis) -> u64 {
         (self.placed_wall + at).saturating_sub(self.placed_at)
     }
@@ -117,11 +115,11 @@ impl Trace {
         history: &[PastAttempt],
         judgements: &[Judgement],
     ) -> Vec<Span> {
-        // One that nobody began has nothing to show.
+        // A pizza without attempts gets no spans.
         let Some(start) = history.iter().map(|tried| tried.opened_at).min() else { return Vec::new() };
         let end = history.iter().map(|tried| tried.ended_at).max().unwrap_or(start);
         let judged = |j: &Judgement| {
-            let verdict = j.verdict.as_ref().map_or("nobody judged it".to_owned(), |verdict| format!("{verdict:?}"));
+            let verdict = j.verdict.as_ref().map_or("not judged".to_owned(), |verdict| format!("{verdict:?}"));
             (self.wall(j.at), format!("{}: {verdict}", j.job.as_str()))
         };
         let span = Span {
@@ -141,7 +139,8 @@ impl Trace {
         std::iter::once(span).chain(attempts).collect()
     }
 
-    /// From the decision to the recorded end, and within it from when the device said that it started.
+    /// Returns a span that begins when the attempt was planned and ends when its end was recorded. If the device
+    /// reported when it started, a second span inside the first begins at that time.
     fn attempt(&self, parent: &str, pizza: &str, tried: &PastAttempt) -> Vec<Span> {
         let (job, number) = (tried.job.as_str(), tried.number.to_string());
         let good = tried.outcome.starts_with("SUCCEEDED");

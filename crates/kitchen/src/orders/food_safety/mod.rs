@@ -1,9 +1,12 @@
-//! The food-safety record: one line for every pizza that ended, each bound to the one before it by SHA-256.
+//! Food-safety records: one line for every pizza that was packed or discarded. Each line contains the SHA-256 hash of the
+//! previous line.
 //!
-//! A line is written by the entry that moves its order to the archive, so that all replicas write the same bytes, and the chain's head is in
-//! the replicated state. Lines are never changed, and the oldest go first where a site keeps
-//! only so many (`retention`). What they say is in `record`, how they are written in `text`;
-//! docs/FOOD-SAFETY.md explains both to people. SHA-256 is a pure function: nothing here reads a clock or a disk.
+//! The entry that moves an order to the archive also writes the lines for its pizzas, so all replicas write the same bytes. The
+//! head of the chain is part of the replicated state. Lines are never changed. If the site limits their number, the oldest are
+//! deleted (`retention`).
+//!
+//! `record` defines the content of a line, and `text` defines its format. docs/operate/food-safety.md explains both. SHA-256 is a
+//! pure function, so `apply` may use it.
 
 mod record;
 pub mod text;
@@ -16,62 +19,62 @@ use crate::{Kitchen, Millis, is_zero};
 
 pub use record::{COLUMNS, FORMAT};
 
-/// The hash before the first record.
+/// Hash that the first record contains, because it has no predecessor.
 pub const GENESIS: &str = "0000000000000000000000000000000000000000000000000000000000000000";
 
-/// Where the chain ends. Part of the state.
+/// Head of the chain. Part of the replicated state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chain {
-    /// The kitchen's name, as the last node that took charge gave it.
+    /// Name of the kitchen, as configured on the last node that took charge.
     pub kitchen: String,
-    /// How many records there are; the last one's number.
+    /// Number of records written so far, which is also the number of the last record.
     pub records: u64,
-    /// The last record's hash; empty before the first.
+    /// Hash of the last record. Empty if there is none.
     pub last: String,
-    /// The records up to this number were let go.
+    /// Number of the last deleted record. All records before it have been deleted, too.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub let_go: u64,
 }
 
 impl Chain {
-    /// The hash that the next record names as the one before it.
+    /// Returns the hash of the last record, which the next record must contain.
     pub fn head(&self) -> &str {
         if self.last.is_empty() { GENESIS } else { &self.last }
     }
 }
 
-/// A record as the archive keeps it.
+/// A record in the archive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptRecord {
-    /// Wall time of the entry that wrote it, in milliseconds since 1970: what pages are cut by.
+    /// Wall-clock time of the entry that wrote it, in milliseconds since 1970. The API selects records by this time.
     pub wall: u64,
-    /// The line, without its end: its last two fields are the hash of the record before it and its own.
+    /// The line, without a line break. Its last two fields are the hash of the previous record and its own hash.
     pub line: String,
 }
 
 impl KeptRecord {
-    /// From the archive's row.
+    /// Decodes a row of the archive.
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
         decode(bytes)
     }
 }
 
-/// The archive's key of a record: sorts by number.
+/// Returns the archive key of a record. These keys sort by number.
 pub fn archive_key(number: u64) -> Vec<u8> {
     [b"f/".as_slice(), &number.to_be_bytes()].concat()
 }
 
-/// The number of a record, if this is the archive's key of one.
+/// Extracts the record number from a key returned by `archive_key`. Returns None for other keys.
 pub fn number_of(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(b"f/")?.try_into().ok()?))
 }
 
 impl Kitchen {
-    /// Puts every pizza of an order that ended on record: the generations that were thrown away first, in the order of their ends.
-    /// A pizza that nobody began leaves nothing: there was no food.
+    /// Writes a record for each pizza of a closed order. Discarded pizzas come first, in the order in which they were
+    /// discarded. A pizza that was never started gets no record, because there was no food.
     pub(crate) fn record_pizzas(&mut self, ended: &ArchivedOrder) {
         let format = if self.errs_on_the_safe_side() { FORMAT } else { 1 };
-        for pizza in record::of(ended, format) {
+        for pizza in record::recorded_pizzas(ended, format) {
             let incidents: Vec<_> = self.incidents.values().filter(|i| record::is_about(i, pizza.id)).collect();
             let chain = &self.meta.food;
             let wall = self.meta.wall;
@@ -89,7 +92,7 @@ impl Kitchen {
         self.scratch.archive.push(Row { key, value: Some(encode(&record)) });
     }
 
-    /// The node that takes charge says whose kitchen this is.
+    /// Sets the kitchen's name, as configured on the node that is taking charge.
     pub(crate) fn name_kitchen(&mut self, name: &str) {
         if !name.is_empty() {
             name.clone_into(&mut self.meta.food.kitchen);
@@ -97,7 +100,8 @@ impl Kitchen {
     }
 }
 
-/// Wall time of a moment of kitchen time, reckoned from another one whose wall time is known.
+/// Converts a kitchen time to wall-clock time. `known` and `known_wall` are the kitchen time and the wall-clock time of a moment
+/// for which both are known.
 fn wall_of(moment: Millis, known: Millis, known_wall: u64) -> u64 {
     known_wall.saturating_add(moment).saturating_sub(known)
 }

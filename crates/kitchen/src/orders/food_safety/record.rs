@@ -1,7 +1,8 @@
-//! What a record says of a pizza: what was done with it, where, when, how hot, who judged it, and how it ended.
+//! The content of a record: the steps of a pizza with their devices, times and temperatures, its verdicts, and whether it was
+//! packed or discarded.
 //!
-//! Everything comes from the order as it goes to the archive, and from the incidents about the pizza. Moments are wall times, reckoned
-//! from the wall time of the attempt's own end: a kitchen that stood still in between does not shift them.
+//! The content comes from the archived order and from the incidents about the pizza. Times are wall-clock times. Each one is
+//! computed from the wall-clock time recorded at the end of the attempt, so a later outage of the kitchen does not shift it.
 
 use super::text::{celsius, rfc3339, seconds};
 use super::{Chain, wall_of};
@@ -12,14 +13,14 @@ use crate::pizza::{Judgement, OVERTAKEN, PastAttempt, PizzaState, Spoiled};
 use crate::report::Job;
 use crate::vocabulary::Verdict;
 
-/// Version of the lines. Another meaning of a column, or another column, is another version. Format 1, until rules 3, had the time of a late
-/// report where format 2 says `unknown`.
+/// Version of the line format. Increase it when a column is added or the meaning of a column changes. Format 1, used before rules
+/// version 3, contains the time of a late report where format 2 contains `unknown`.
 pub const FORMAT: u32 = 2;
 
-/// Written for a step that took place at a time that was not measured.
+/// Text used for a time that was not measured.
 const UNKNOWN: &str = "unknown";
 
-/// The columns of a line, in order.
+/// Columns of a line, in order.
 pub const COLUMNS: [&str; 36] = [
     "format",
     "seq",
@@ -59,12 +60,12 @@ pub const COLUMNS: [&str; 36] = [
     "hash",
 ];
 
-/// A pizza that ended.
-pub(super) struct Ended<'a> {
+/// A packed or discarded pizza, with all the data for its record.
+pub(super) struct RecordedPizza<'a> {
     pub(super) id: PizzaId,
     recipe: &'a RecipeId,
     recipe_version: u32,
-    /// Why it was thrown away; None for one that was packed.
+    /// Reason why it was discarded. None if it was packed.
     reason: Option<Spoiled>,
     wall: u64,
     history: &'a [PastAttempt],
@@ -73,12 +74,12 @@ pub(super) struct Ended<'a> {
     format: u32,
 }
 
-/// Every pizza that was begun for an order, the discarded ones first.
-pub(super) fn of(ended: &ArchivedOrder, format: u32) -> Vec<Ended<'_>> {
+/// Returns the pizzas of an order that were started: first the discarded ones, then the packed ones.
+pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<RecordedPizza<'_>> {
     let order = &ended.order;
     let placed = (order.placed_at, order.placed_wall);
     let discarded = order.discarded.iter().filter(|d| d.state != PizzaState::Queued).filter_map(|d| {
-        Some(Ended {
+        Some(RecordedPizza {
             id: d.pizza,
             recipe: order.items.get(usize::from(d.pizza.item))?,
             recipe_version: d.recipe_version,
@@ -92,7 +93,7 @@ pub(super) fn of(ended: &ArchivedOrder, format: u32) -> Vec<Ended<'_>> {
     });
     let packed = ended.pizzas.iter().filter(|p| p.state == PizzaState::Packed).map(|p| {
         let known = p.history.last().map_or(placed, |a| known(a, placed));
-        Ended {
+        RecordedPizza {
             id: p.id,
             recipe: &p.recipe,
             recipe_version: p.recipe_version,
@@ -107,7 +108,7 @@ pub(super) fn of(ended: &ArchivedOrder, format: u32) -> Vec<Ended<'_>> {
     discarded.chain(packed).collect()
 }
 
-/// True for a question about this pizza.
+/// Returns true if the incident is about this pizza.
 pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
     match &incident.question {
         Question::WhereIsPizza { pizza }
@@ -123,8 +124,8 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
     }
 }
 
-impl Ended<'_> {
-    /// All fields but the two hashes.
+impl RecordedPizza<'_> {
+    /// Returns all fields except the two hashes.
     pub(crate) fn fields(&self, chain: &Chain, wall: u64, order: &Order, incidents: &[&Incident]) -> Vec<String> {
         let mut fields = vec![
             self.format.to_string(),
@@ -155,21 +156,21 @@ impl Ended<'_> {
         fields
     }
 
-    /// The attempt that did a step; the last one where none did.
-    fn deed(&self, job: Job) -> Option<&PastAttempt> {
+    /// Returns the successful attempt at a job, or the last attempt if none succeeded.
+    fn decisive_attempt(&self, job: Job) -> Option<&PastAttempt> {
         let tries = || self.history.iter().rev().filter(|a| a.job == job);
         tries().find(|a| a.outcome.starts_with("SUCCEEDED")).or_else(|| tries().next())
     }
 
-    /// Device, start and end of a step.
+    /// Returns the device, start and end of a step.
     fn step(&self, job: Job) -> [String; 3] {
-        let Some(deed) = self.deed(job) else { return [String::new(), String::new(), String::new()] };
-        [deed.device.to_string(), self.start(deed), self.end(deed)]
+        let Some(attempt) = self.decisive_attempt(job) else { return [String::new(), String::new(), String::new()] };
+        [attempt.device.to_string(), self.start(attempt), self.end(attempt)]
     }
 
-    /// How long it baked, how hot, and how long after that it was out of the oven.
+    /// Returns the duration of the bake, its temperature, and the time from its end until the pizza was out of the oven.
     fn bake(&self) -> [String; 3] {
-        let bake = self.deed(Job::Bake);
+        let bake = self.decisive_attempt(Job::Bake);
         let baked_ms = bake.and_then(|b| Some(b.ended_at.saturating_sub(b.started_at?)));
         let out = self.history.iter().rev().find(|a| a.job == Job::Unload && a.outcome.starts_with("SUCCEEDED"));
         let out_ms = bake.zip(out).map(|(bake, out)| out.ended_at.saturating_sub(bake.ended_at));
@@ -181,7 +182,8 @@ impl Ended<'_> {
         [measured(baked_ms, [bake, None]), temperature.unwrap_or_default(), measured(out_ms, [bake, out])]
     }
 
-    /// False if the end was reported late and not measured, or if the pizza was given up before it.
+    /// Returns true if the end time of an attempt is known. It is unknown if the end was reported late and without a measured
+    /// time, or if the pizza was discarded while the attempt was running.
     fn knows_end(&self, past: &PastAttempt) -> bool {
         self.format < 2 || !(past.is_estimated || past.outcome == OVERTAKEN)
     }
@@ -202,7 +204,7 @@ impl Ended<'_> {
         rfc3339(wall_of(past.ended_at, known, wall))
     }
 
-    /// `bake#1 oven2 START/END SUCCEEDED 318.4C`.
+    /// Formats an attempt, for example `bake#1 oven2 START/END SUCCEEDED 318.4C`.
     fn attempt(&self, past: &PastAttempt) -> String {
         let (job, number, device) = (past.job.as_str(), past.number, &past.device);
         let temperature = past.temp_dc.map(|dc| format!(" {}C", celsius(dc))).unwrap_or_default();
@@ -210,23 +212,24 @@ impl Ended<'_> {
     }
 }
 
-/// A moment of an attempt in kitchen time, and in wall time. What an earlier release recorded is reckoned from the order's placing.
+/// Returns the kitchen time and the wall-clock time of a moment for which both are known: the end of the attempt or, in records
+/// from earlier releases, the placement of the order.
 fn known(past: &PastAttempt, placed: (Millis, u64)) -> (Millis, u64) {
     if past.ended_wall == 0 { placed } else { (past.ended_at, past.ended_wall) }
 }
 
-/// `inspect-bake PASS`.
-fn judgement(said: &Judgement) -> String {
-    let verdict = match said.verdict {
+/// Formats a verdict, for example `inspect-bake PASS`.
+fn judgement(judgement: &Judgement) -> String {
+    let verdict = match judgement.verdict {
         Some(Verdict::Pass) => "PASS",
         Some(Verdict::Fail) => "FAIL",
         Some(Verdict::Unsure) => "UNSURE",
         None => "NOT_JUDGED",
     };
-    format!("{} {verdict}", said.job.as_str())
+    format!("{} {verdict}", judgement.job.as_str())
 }
 
-/// `7 judge-pizza: Good by ada (it smells right)`.
+/// Formats an incident, for example `7 judge-pizza: Good by ada (it smells right)`.
 fn incident(incident: &Incident) -> String {
     let question = match incident.question {
         Question::WhereIsPizza { .. } => "where-is-pizza",

@@ -1,11 +1,12 @@
-//! The canonical text of a record: one line of CSV (RFC 4180), whose last field is the SHA-256 of all that stands before it.
+//! The canonical text of a record: one line of CSV (RFC 4180). The last field is the SHA-256 hash of everything before the last
+//! comma.
 //!
-//! These bytes are what the chain holds for years: nothing here may change without another `FORMAT`. A line holds no line ends, so
-//! that any tool which reads lines can check it.
+//! Records are kept for years, so any change to their text needs a new `FORMAT`. Fields never contain line breaks, so any tool
+//! that reads text line by line can verify the records.
 
 use sha2::{Digest, Sha256};
 
-/// The line of these fields: they, the hash of the record before it, and the hash of all that.
+/// Returns the complete line: the fields, the hash of the previous record, and the hash of this line.
 pub fn seal(fields: &[String], previous: &str) -> String {
     let mut line = csv(fields.iter().map(String::as_str).chain([previous]));
     let hash = sha256(&line);
@@ -14,7 +15,7 @@ pub fn seal(fields: &[String], previous: &str) -> String {
     line
 }
 
-/// Fields as one line of CSV, without its end. Control characters become spaces.
+/// Returns the fields as one line of CSV, without a line break. Control characters become spaces.
 pub fn csv<'a>(fields: impl IntoIterator<Item = &'a str>) -> String {
     let mut line = String::new();
     for (n, field) in fields.into_iter().enumerate() {
@@ -33,7 +34,7 @@ pub fn csv<'a>(fields: impl IntoIterator<Item = &'a str>) -> String {
     line
 }
 
-/// The fields of a line of CSV; None where quotes are not as RFC 4180 has them.
+/// Parses a line of CSV. Returns None if its quotes do not follow RFC 4180.
 pub fn fields(line: &str) -> Option<Vec<String>> {
     let (mut found, mut rest) = (Vec::new(), line);
     loop {
@@ -46,7 +47,7 @@ pub fn fields(line: &str) -> Option<Vec<String>> {
     }
 }
 
-/// The first field of a line, and what stands behind it.
+/// Returns the first field of a line and the rest of the line, or None if the quotes are invalid.
 fn first_field(line: &str) -> Option<(String, &str)> {
     let Some(quoted) = line.strip_prefix('"') else {
         let end = line.find(',').unwrap_or(line.len());
@@ -67,12 +68,13 @@ fn first_field(line: &str) -> Option<(String, &str)> {
     }
 }
 
-/// The hash that a line says it has.
+/// Returns the hash in the last field of a line. Does not verify it.
 pub fn hash_of(line: &str) -> Option<&str> {
     line.rsplit_once(',').map(|(_, hash)| hash)
 }
 
-/// Milliseconds since 1970 as `2026-07-28T12:34:56.789Z`. (`web` has the same for answers, which may change.)
+/// Formats a time in milliseconds since 1970, for example as `2026-07-28T12:34:56.789Z`. The `web` crate has its own copy for API
+/// responses, so that their format can be changed.
 pub fn rfc3339(wall_ms: u64) -> String {
     let (days, ms) = (wall_ms / 86_400_000, wall_ms % 86_400_000);
     let (year, month, day) = date(days);
@@ -80,7 +82,8 @@ pub fn rfc3339(wall_ms: u64) -> String {
     format!("{year:04}-{month:02}-{day:02}T{hours:02}:{minutes:02}:{seconds:02}.{:03}Z", ms % 1_000)
 }
 
-/// Year, month and day of a day since 1970-01-01. Howard Hinnant, "chrono-compatible low-level date algorithms", civil_from_days.
+/// Converts days since 1970-01-01 to year, month and day. Source: `civil_from_days` in Howard Hinnant's "chrono-compatible
+/// low-level date algorithms".
 fn date(days: u64) -> (u64, u64, u64) {
     let shifted = days.saturating_add(719_468);
     let (era, day_of_era) = (shifted / 146_097, shifted % 146_097);
@@ -92,12 +95,12 @@ fn date(days: u64) -> (u64, u64, u64) {
     (year_of_era + era * 400 + carry, month, day)
 }
 
-/// A span in seconds, to a tenth: `210.4`.
+/// Formats milliseconds as seconds with one decimal place, for example `210.4`.
 pub fn seconds(ms: u64) -> String {
     format!("{}.{}", ms / 1_000, ms % 1_000 / 100)
 }
 
-/// Tenths of a degree as degrees Celsius: `318.4`.
+/// Formats tenths of a degree as degrees Celsius, for example `318.4`.
 pub fn celsius(dc: i32) -> String {
     let sign = if dc < 0 { "-" } else { "" };
     format!("{sign}{}.{}", dc.unsigned_abs() / 10, dc.unsigned_abs() % 10)
@@ -112,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn csv_fields_round_trip_and_invalid_quotes_are_rejected() {
         let odd = ["", "plain", "a,b", "say \"cheese\"", "\"", ",", "käse 🍕"];
         assert_eq!(fields(&csv(odd)).unwrap(), odd);
         assert_eq!(csv(["a,b", "say \"hi\"", ""]), "\"a,b\",\"say \"\"hi\"\"\",");
@@ -123,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn the_hash_is_that_of_sha256sum_over_all_that_stands_before_it() {
+    fn record_ends_with_sha256_of_preceding_text() {
         let line = seal(&["1".to_owned(), "a,b".to_owned()], "00");
         // printf '%s' '1,"a,b",00' | sha256sum
         let hash = "bb8ce7ca934e62d5c4332b0a3f3b2f619a0a8752d724854baf16d352ff397bc2";
@@ -131,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_written_without_floats() {
+    fn temperatures_durations_and_timestamps_are_formatted() {
         assert_eq!((celsius(3184).as_str(), celsius(-5).as_str(), celsius(0).as_str()), ("318.4", "-0.5", "0.0"));
         assert_eq!((seconds(210_460).as_str(), seconds(50).as_str()), ("210.4", "0.0"));
         assert_eq!(rfc3339(951_782_400_000), "2000-02-29T00:00:00.000Z");

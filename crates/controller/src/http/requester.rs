@@ -1,0 +1,135 @@
+//! Identifies who requested a change, and why, for the audit log (`kitchen::audit`).
+//!
+//! The token proves the caller's identity. Callers can also give a person's name and a reason, either in the body or in two headers.
+//! Neither is verified.
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::AuditContext;
+
+use super::access::Caller;
+use super::extract::at_most;
+use super::problems::Problem;
+
+/// Header with the name of the person making the request. The name is not verified.
+pub const ACTOR_HEADER: HeaderName = HeaderName::from_static("brigade-actor");
+/// Header with the reason for the request.
+pub const REASON_HEADER: HeaderName = HeaderName::from_static("brigade-reason");
+
+/// Maximum length of the actor's name, in characters.
+pub const ACTOR_LENGTH_MAX: usize = 100;
+/// Maximum length of the reason, in characters.
+pub const REASON_LENGTH_MAX: usize = 200;
+
+/// A person's name and reason for a request, for the audit log.
+#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "actor": "ann", "reason": "cleaning" })))]
+pub struct Word {
+    /// Your name.
+    #[serde(default)]
+    #[schema(max_length = 100)]
+    pub actor: Option<String>,
+    /// Reason for the request.
+    #[serde(default)]
+    #[schema(max_length = 200)]
+    pub reason: Option<String>,
+}
+
+/// The caller of a request that changes something, with the name and reason from the headers.
+#[derive(Clone, Debug)]
+pub struct Requester {
+    caller: Caller,
+    word: Word,
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for Requester {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
+        let caller = Caller::from_request_parts(parts, state).await?;
+        let header = |name| text_of(&parts.headers, &name);
+        let word = Word { actor: header(ACTOR_HEADER), reason: header(REASON_HEADER) };
+        // Reject headers that are too long before anything is changed.
+        let requester = Self::new(caller, word);
+        requester.audit_context(&Word::default()).map(|_| requester)
+    }
+}
+
+impl Requester {
+    pub fn new(caller: Caller, word: Word) -> Self {
+        Self { caller, word }
+    }
+
+    /// Returns the audit data with the name and reason from the headers.
+    pub fn context_from_headers(&self) -> Result<AuditContext, Problem> {
+        self.audit_context(&Word::default())
+    }
+
+    /// Returns the audit data with the name and reason from the body. Values that are missing from the body are taken from the headers.
+    pub fn audit_context(&self, said: &Word) -> Result<AuditContext, Problem> {
+        let said_or = |said: &Option<String>, header: &Option<String>| {
+            said.clone().filter(|said| !said.trim().is_empty()).or_else(|| header.clone())
+        };
+        let actor = said_or(&said.actor, &self.word.actor);
+        let actor = actor.map(|actor| at_most("actor", actor, ACTOR_LENGTH_MAX)).transpose()?;
+        let reason = said_or(&said.reason, &self.word.reason).unwrap_or_default();
+        Ok(AuditContext {
+            actor: self.caller.actor(actor.as_deref()),
+            role: self.caller.token_role(),
+            reason: at_most("reason", reason, REASON_LENGTH_MAX)?,
+            change: String::new(),
+        })
+    }
+}
+
+/// Decodes a header as UTF-8, or as Latin-1 if it is not valid UTF-8.
+fn text_of(headers: &HeaderMap, name: &HeaderName) -> Option<String> {
+    let latin = |value: &HeaderValue| value.as_bytes().iter().map(|b| char::from(*b)).collect();
+    let text = |value: &HeaderValue| std::str::from_utf8(value.as_bytes()).map_or_else(|_| latin(value), str::to_owned);
+    headers.get(name).map(text).filter(|text| !text.trim().is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn requester(headers: &[(HeaderName, &[u8])]) -> Result<Requester, Problem> {
+        let mut request = axum::http::Request::builder().extension(Caller::Configured);
+        for (name, value) in headers {
+            request = request.header(name, *value);
+        }
+        let (mut parts, ()) = request.body(()).unwrap().into_parts();
+        futures::executor::block_on(Requester::from_request_parts(&mut parts, &()))
+    }
+
+    fn word(actor: &str, reason: &str) -> Word {
+        Word { actor: Some(actor.to_owned()), reason: Some(reason.to_owned()) }
+    }
+
+    #[test]
+    fn audit_data_in_body_overrides_headers() {
+        let requester = requester(&[(ACTOR_HEADER, "jürgen".as_bytes()), (REASON_HEADER, b"caf\xe9")]).unwrap();
+        let (of_headers, of_body) =
+            (requester.context_from_headers().unwrap(), requester.audit_context(&word("ann", "cleaning")).unwrap());
+        assert_eq!((&*of_headers.actor, &*of_headers.reason), ("admin: jürgen", "café"));
+        assert_eq!((&*of_body.actor, &*of_body.reason), ("admin: ann", "cleaning"));
+        assert_eq!(
+            requester.audit_context(&word(" ", "")).unwrap(),
+            of_headers,
+            "blank texts in the body do not replace the headers"
+        );
+    }
+
+    #[test]
+    fn reason_above_maximum_length_is_rejected() {
+        let long = "x".repeat(201);
+        assert!(requester(&[(REASON_HEADER, long.as_bytes())]).is_err());
+        assert!(requester(&[]).unwrap().audit_context(&word("ann", &long)).is_err());
+        assert!(requester(&[(ACTOR_HEADER, &long.as_bytes()[..100])]).is_ok());
+    }
+}

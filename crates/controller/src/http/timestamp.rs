@@ -1,0 +1,23 @@
+//! Dates and times in query parameters.
+
+use utoipa::ToSchema;
+
+use brigade_web::parse_rfc3339;
+
+use super::problems::{Kind, Problem};
+
+/// A date or a time in UTC, 1970 or later. 29 February is also accepted, although the pattern does not match it.
+#[derive(ToSchema)]
+#[schema(
+    pattern = r"^(19[7-9]\d|[2-9]\d{3})-((0[13578]|1[02])-(0[1-9]|[12]\d|3[01])|(0[469]|11)-(0[1-9]|[12]\d|30)|02-(0[1-9]|1\d|2[0-8]))(T([01]\d|2[0-3]):[0-5]\d:([0-5]\d|60)(\.\d{1,9})?Z)?$",
+    example = "2026-07-01"
+)]
+#[expect(dead_code, reason = "only used in the OpenAPI description")]
+pub struct Moment(String);
+
+/// Parses a query parameter into milliseconds since 1970. `name` is the name of the parameter, for the error message.
+pub fn parse_timestamp(name: &str, text: Option<&str>) -> Result<Option<u64>, Problem> {
+    let Some(text) = text else { return Ok(None) };
+    let detail = || format!("{name} must be a date (2026-07-28) or a time in UTC (2026-07-28T12:34:56Z)");
+    parse_rfc3339(text).map(Some).ok_or_else(|| Problem::new(Kind::BadQuery, detail()))
+}

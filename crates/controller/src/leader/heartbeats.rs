@@ -1,0 +1,127 @@
+//! Records the devices' heartbeats from all brokers. Every replica does this, whether it is in charge or not. Replicas
+//! tell each other how long ago they last heard from each device, and a node that takes charge starts with the
+//! heartbeats that it has recorded. This module publishes nothing and makes no decisions.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::{Mutex, MutexGuard};
+use serde::{Deserialize, Serialize};
+use tokio::task::JoinSet;
+
+use brigade_kitchen::{DeviceId, Millis, NodeId};
+use brigade_net::clock::boottime_ms;
+use brigade_protocol::{Heartbeat, Leaf, Topic, decode};
+use brigade_replica::RaftNode;
+
+use super::link::{Connections, Inbound, Links};
+use super::memory::{DEVICES_MAX, Pulse};
+
+/// A replica's report to the other replicas about the devices that it hears from.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeartbeatReport {
+    /// True if the replica is connected to at least one broker.
+    pub listening: bool,
+    /// Time since the replica last heard from each device, in milliseconds.
+    pub ages_ms: BTreeMap<DeviceId, Millis>,
+    /// Node ID of the replica.
+    #[serde(default)]
+    pub node: NodeId,
+    /// True if the replica's disk is nearly full.
+    #[serde(default)]
+    pub storage_low: bool,
+}
+
+impl HeartbeatReport {
+    /// Adds the replica's node ID and the state of its disk.
+    pub fn with_node_state(self, replica: &RaftNode) -> Self {
+        Self { node: replica.node_id(), storage_low: replica.space().is_low(), ..self }
+    }
+}
+
+/// The heartbeats that this replica has received.
+#[derive(Default)]
+pub struct HeartbeatRecorder {
+    heard: Mutex<BTreeMap<DeviceId, Pulse>>,
+    links: Mutex<Option<Arc<Links>>>,
+}
+
+impl HeartbeatRecorder {
+    /// Returns this replica's report for the other replicas. `with_node_state` adds the node ID and the state of the
+    /// disk.
+    pub fn report(&self) -> HeartbeatReport {
+        let now = boottime_ms();
+        let ages_ms =
+            self.lock_pulses().iter().map(|(id, pulse)| (id.clone(), now.saturating_sub(pulse.heard_ms))).collect();
+        let links = self.links.lock().clone();
+        let listening = links.is_some_and(|l| l.subscribed_at().is_some());
+        HeartbeatReport { listening, ages_ms, ..HeartbeatReport::default() }
+    }
+
+    /// Returns the latest `Pulse` of each device that this replica has heard from.
+    pub fn pulses(&self) -> BTreeMap<DeviceId, Pulse> {
+        self.lock_pulses().clone()
+    }
+
+    /// Sets the broker connections from which `report` determines whether this replica is listening.
+    pub fn use_links(&self, links: Arc<Links>) {
+        *self.links.lock() = Some(links);
+    }
+
+    /// Records heartbeats until this future is dropped or the connections are closed. Every message is acknowledged
+    /// immediately, because the node in charge has its own subscription, and a node that takes charge asks every device
+    /// for its state.
+    pub async fn listen(&self, connections: &mut Connections) {
+        while let Some(inbound) = connections.inbox.recv().await {
+            self.receive(&inbound);
+            inbound.acknowledge();
+        }
+    }
+
+    fn receive(&self, inbound: &Inbound) {
+        let message = &inbound.message;
+        if message.is_retained() {
+            return;
+        }
+        let Ok((_, Topic::Device(device, Leaf::Hb))) = Topic::parse(message.topic()) else { return };
+        let Ok(beat) = decode::<Heartbeat>(message.payload()) else { return };
+        self.record_heartbeat(&device, &beat, inbound.link);
+    }
+
+    /// Records a heartbeat. New devices are ignored once `DEVICES_MAX` devices are known.
+    pub fn record_heartbeat(&self, device: &DeviceId, beat: &Heartbeat, link: usize) {
+        let mut heard = self.lock_pulses();
+        let before = heard.get(device);
+        if heard.len() < DEVICES_MAX || before.is_some() {
+            let pulse = Pulse::of(beat, link, boottime_ms(), before);
+            heard.insert(device.clone(), pulse);
+        }
+    }
+
+    fn lock_pulses(&self) -> MutexGuard<'_, BTreeMap<DeviceId, Pulse>> {
+        self.heard.lock()
+    }
+}
+
+/// Asks all other replicas in parallel which devices they have heard from. Replicas that do not respond in time are
+/// omitted.
+pub async fn ask_others(http: &reqwest::Client, urls: &[String]) -> Vec<HeartbeatReport> {
+    let mut asked = JoinSet::new();
+    for url in urls {
+        let request = http.get(url).timeout(Duration::from_millis(400)).send();
+        asked.spawn(async move { request.await.ok()?.json::<HeartbeatReport>().await.ok() });
+    }
+    asked.join_all().await.into_iter().flatten().collect()
+}
+
+/// Combines the replicas' reports. For each device, returns the time when any of the replicas last heard from it. The
+/// ages in the reports are relative to `asked_at`.
+pub fn merged(reports: &[HeartbeatReport], asked_at: Millis) -> BTreeMap<DeviceId, Millis> {
+    let mut heard: BTreeMap<DeviceId, Millis> = BTreeMap::new();
+    for (device, age) in reports.iter().flat_map(|t| &t.ages_ms) {
+        let at = asked_at.saturating_sub(*age);
+        heard.entry(device.clone()).and_modify(|known| *known = at.max(*known)).or_insert(at);
+    }
+    heard
+}

@@ -1,0 +1,81 @@
+//! Copies the maximum baking time from a node's configuration into the kitchen's state. For a new kitchen, also copies
+//! the menu and the settings.
+//!
+//! A new kitchen starts with the oldest rules version. Settings that need a newer version are applied as soon as all
+//! replicas support it (`rules`).
+
+use std::time::Duration;
+
+use tokio::time::timeout;
+use tracing::warn;
+
+use brigade_kitchen::{Command, Kitchen, Reply, Rules, Settings};
+
+use super::rules;
+use super::tenure::Shared;
+
+/// Maximum time that a new kitchen waits for its replicas to report which rules versions they support, if its settings
+/// need a newer version.
+const RULES_LIMIT: Duration = Duration::from_secs(5);
+
+/// Applies the configured settings and menu to a new kitchen. If an earlier leader crashed before the menu was
+/// complete, adds the missing recipes. Returns the settings if some of them can't take effect yet, because a replica is
+/// missing or is running an older release.
+pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<Settings> {
+    let (is_new, is_bare, missing) = shared.node.with_kitchen(|k| {
+        let is_new = k.meta().ended.iter().sum::<u64>() == 0 && k.orders().next().is_none();
+        let missing: Vec<_> = shared.options.menu.iter().filter(|r| k.recipe(&r.id).is_none()).cloned().collect();
+        (is_new, k.recipes().next().is_none(), missing)
+    });
+    if !is_new {
+        return None;
+    }
+    let wanted = &shared.options.settings;
+    if is_bare && wanted.since() > shared.node.with_kitchen(Kitchen::rules) {
+        let _ = timeout(RULES_LIMIT, rules::raise_version_to(shared, wanted.since())).await;
+    }
+    let settings = wanted.under(shared.node.with_kitchen(Kitchen::rules));
+    let deferred = (is_bare && settings != *wanted).then(|| wanted.clone());
+    if deferred.is_some() {
+        warn!(
+            "Some configured settings need rules version {}, which some replicas do not support yet. They take effect as soon as all replicas support it",
+            wanted.since()
+        );
+    }
+    let settings = is_bare.then_some(Command::Configure { settings });
+    let recipes = missing.into_iter().map(|recipe| Command::PutRecipe { recipe });
+    for command in settings.into_iter().chain(recipes) {
+        if !propose_setup(shared, command).await {
+            return None;
+        }
+    }
+    deferred
+}
+
+/// Applies the maximum baking time, and any settings that were waiting for the rules version now in use. Called when a
+/// tenure begins and each time the rules version is raised.
+pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Option<Settings>) {
+    let (rules, present, ceiling) =
+        shared.node.with_kitchen(|k| (k.rules(), k.settings().clone(), k.meta().bake_ms_max));
+    let bake_ms_max = shared.options.bake_ms_max;
+    if rules >= Rules::SAFE_FOOD && ceiling != Some(bake_ms_max) {
+        propose_setup(shared, Command::LimitBakes { bake_ms_max }).await;
+    }
+    let Some(settings) = deferred.take_if(|settings| settings.since() <= rules) else { return };
+    // Changes that an operator has made in the meantime are kept.
+    if present == settings.under(Rules::FIRST) {
+        propose_setup(shared, Command::Configure { settings }).await;
+    }
+}
+
+/// Proposes a command. Returns false if the command was not confirmed, as described at `Shared::propose`.
+async fn propose_setup(shared: &Shared, command: Command) -> bool {
+    match shared.propose(command).await {
+        Some(Reply::Refused(refusal)) => {
+            warn!(%refusal, "The kitchen rejected the configured menu or settings: {refusal}")
+        }
+        Some(_) => {}
+        None => return false,
+    }
+    true
+}

@@ -1,0 +1,165 @@
+//! Interrupts the device's connection or power supply, and records its messages afterwards.
+//!
+//! To interrupt the connection, the bench connects with the device's own client ID. As MQTT requires, the broker then disconnects the
+//! device and publishes its will message. This needs no manual step.
+
+use super::bench::Bench;
+use super::connections::{client_id, connect_as};
+use super::hands::HAND_MS;
+use super::{Stop, expect};
+use brigade_mqtt::Publication;
+use brigade_protocol::{Conn, ConnState, Mode, State};
+use std::time::Duration;
+
+/// Observations after a reboot.
+#[derive(Clone, Debug)]
+pub(super) struct Reboot {
+    /// Boot ID before the reboot.
+    pub(super) boot_before: u64,
+    /// First state after the reboot.
+    pub(super) state: State,
+    /// Birth message after the reboot.
+    pub(super) birth: Conn,
+    /// True if OVERDUE was reported soon after the reboot.
+    pub(super) is_overdue: bool,
+    /// Whether the machine was standing still when the device reported that it was ready. None if it can't be checked.
+    pub(super) is_still: Option<Result<(), String>>,
+}
+
+/// Observations after a lost connection.
+#[derive(Clone, Debug)]
+pub(super) struct Cut {
+    /// Birth message of the connection that was cut.
+    pub(super) before: Conn,
+    /// Number of `conn` messages before the cut.
+    pub(super) from: usize,
+    /// Birth message of the next connection.
+    pub(super) after: Conn,
+}
+
+impl Bench {
+    /// Cuts the device's connection, publishes `kept` while the device is disconnected, and waits until it is back.
+    pub(super) async fn cut(&mut self, kept: Vec<Publication>) -> Result<Cut, Stop> {
+        if self.cannot_be_cut {
+            return super::skip("the device's connection can't be cut: see C2");
+        }
+        let (boot, from) = (self.seen.boot(), self.seen.conns.len());
+        let before = self.seen.conn.clone().unwrap_or(Conn { boot, n: 0, st: ConnState::Lost });
+        self.disconnect_device(kept).await?;
+        let is_born = |conn: &&Conn| conn.st == ConnState::Online;
+        let id = client_id(&self.options.kitchen, &self.options.device);
+        let expected = format!("conn ONLINE again, after the broker disconnected client {id}");
+        // A device with several brokers tries the others first, but its heartbeats are not answered there.
+        let limit_ms = 8 * self.hb_ms() + 10_000;
+        let born = self.wait_for(&expected, limit_ms, |seen| seen.conns[from..].iter().find(is_born).cloned()).await;
+        self.cannot_be_cut = born.is_err() && self.seen.conns.len() == from;
+        Ok(Cut { before, from, after: born? })
+    }
+
+    /// Connects with the device's client ID, so that the broker disconnects the device. Then disconnects, so that the device can
+    /// reconnect.
+    async fn disconnect_device(&mut self, kept: Vec<Publication>) -> Result<(), Stop> {
+        let id = client_id(&self.options.kitchen, &self.options.device);
+        let client = match connect_as(&self.options, id, &[]).await {
+            Ok(client) => client,
+            Err(error) => {
+                return super::skip(format!(
+                    "can't connect with the device's client ID to cut its connection: {error}"
+                ));
+            }
+        };
+        for publication in kept {
+            // Wait for the acknowledgement, so that the broker has the message before the device returns.
+            let _ = client.publisher.publish_acknowledged(publication).await;
+        }
+        client.close(Duration::from_millis(500)).await;
+        Ok(())
+    }
+
+    /// Waits for the will message of a connection that was cut.
+    pub(super) async fn will_of(&mut self, cut: &Cut) -> Result<Conn, Stop> {
+        let from = cut.from;
+        let is_will = |conn: &&Conn| conn.st == ConnState::Lost;
+        self.wait_for("the will message, conn LOST", 2_000, |seen| seen.conns[from..].iter().find(is_will).cloned())
+            .await
+    }
+
+    /// Power-cycles the device once, for all checks that need it. Before that, fills an oven's slot or a robot's gripper if possible.
+    pub(super) async fn reboot(&mut self) -> Result<Reboot, Stop> {
+        if let Some(reboot) = &self.reboot {
+            return Ok(reboot.clone());
+        }
+        if matches!(self.hands.power_cycle, super::Hand::Missing) {
+            return super::skip(
+                "this check needs a manual step: pass --power-cycle COMMAND, or run this command in a terminal",
+            );
+        }
+        self.load_device().await?;
+        let (boot_before, from, states) = (self.seen.boot(), self.seen.conns.len(), self.seen.states_live);
+        self.by_hand(|hands| &mut hands.power_cycle, "power-cycle").await?;
+        let reboot = self.wait_for_reboot(boot_before, from, states).await?;
+        self.reboot = Some(reboot.clone());
+        Ok(reboot)
+    }
+
+    /// Waits for the first messages after the reboot.
+    async fn wait_for_reboot(&mut self, boot_before: u64, from: usize, states: u64) -> Result<Reboot, Stop> {
+        let limit_ms = self.limit_ms() + 2 * HAND_MS;
+        let expected = "conn ONLINE after the power cycle";
+        let is_online = |conn: &&Conn| conn.st == ConnState::Online;
+        let birth =
+            self.wait_for(expected, limit_ms, |seen| seen.conns[from..].iter().find(is_online).cloned()).await?;
+        let (limit_ms, boot) = (self.limit_ms(), birth.boot);
+        let of_boot = move |seen: &super::seen::Seen| {
+            let state = seen.state.clone().filter(|_| seen.states_live > states);
+            state.filter(|state| state.boot == boot && seen.boot() == boot)
+        };
+        let state = self.wait_for("state and a heartbeat with the new boot", limit_ms, of_boot).await?;
+        let is_still = self.stands_still().await?;
+        let overdue = |seen: &super::seen::Seen| {
+            let state = seen.state.as_ref()?;
+            state.errors.iter().any(|fault| fault.code == "OVERDUE").then_some(())
+        };
+        let is_overdue = self.is_oven() && self.wait_for("OVERDUE", limit_ms / 2, overdue).await.is_ok();
+        Ok(Reboot { boot_before, state, birth, is_overdue, is_still })
+    }
+
+    /// Waits until the device reports that it is ready, and checks whether the machine is standing still at that moment.
+    async fn stands_still(&mut self) -> Result<Option<Result<(), String>>, Stop> {
+        if matches!(self.hands.still, super::Hand::Missing) {
+            return Ok(None);
+        }
+        let is_ready = |seen: &super::seen::Seen| (seen.state.as_ref()?.mode != Mode::Startup).then_some(());
+        self.wait_for("a mode other than STARTUP", HAND_MS, is_ready).await?;
+        let lane = self.lane();
+        Ok(Some(self.hands.still.work("still", lane).await))
+    }
+
+    /// Loads a pizza, if possible, so that the device holds one when it reboots.
+    async fn load_device(&mut self) -> Result<(), Stop> {
+        let task = self.task(super::work::LONG_MS);
+        match self.action() {
+            brigade_protocol::Action::Bake => {
+                let has_hand = self.require_loading().is_ok();
+                if has_hand {
+                    self.run_task(&task).await?;
+                }
+                Ok(())
+            }
+            brigade_protocol::Action::Prep => {
+                self.run_task(&task).await?;
+                let holds = |seen: &super::seen::Seen| (!seen.state.as_ref()?.holds.is_empty()).then_some(());
+                self.wait_for("the pizza in the gripper", self.limit_ms(), holds).await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that the boot ID is the same as before the connection was cut.
+    pub(super) fn expect_same_boot(&self, cut: &Cut) -> Result<(), Stop> {
+        let is_same = cut.after.boot == cut.before.boot;
+        expect(is_same, || {
+            (format!("boot {:016x}, because the power stayed on", cut.before.boot), format!("{:016x}", cut.after.boot))
+        })
+    }
+}
