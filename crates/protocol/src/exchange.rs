@@ -2,7 +2,7 @@
 //!
 //! The kitchen's `ExchangeRequest` lists the orders it holds, their outcomes and its status. The backend's `ExchangeAnswer` lists new
 //! assignments, revoked orders and acknowledged positions. In pull mode, the kitchen POSTs the request and receives the answer. In poll
-//! mode, the backend GETs the request from the kitchen's leader and PUTs the answer. docs/orders/exchange.md specifies the protocol.
+//! mode, the backend GETs the request from the kitchen's leader and PUTs the answer. docs/orders/backend.md specifies the protocol.
 //!
 //! Both sides repeat a message until it is acknowledged, and ignore duplicates. A lost, repeated or late exchange therefore does no harm.
 //! Leases start at `as_of`, the time on the kitchen's own clock when it wrote the request, so the clocks of different machines are never

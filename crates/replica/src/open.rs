@@ -72,7 +72,7 @@ fn rules(store: &Store) -> io::Result<Rules> {
 /// After a power failure, the last record may have its full length but wrong content, because it was written but not
 /// synced. This can happen on all replicas at the same time. The identity file shows whether the damaged part can be
 /// dropped: every acknowledged vote, and all entries up to the floor, must precede the damage. Synced entries above the
-/// floor can be damaged only if the disk falsely reported them as synced (docs/develop/decisions.md).
+/// floor can be damaged only if the disk falsely reported them as synced (docs/develop/architecture.md).
 fn open_database(db: &Path, identity: &Identity, fatal: &Fatal) -> io::Result<Store> {
     let damage = match Store::open(db, false, fatal.clone()) {
         Err(error) if is_damage(&error) => error,

@@ -23,7 +23,7 @@ pub struct ExchangeQuery {
     wait_ms: u64,
 }
 
-/// `POST /v1/kitchens/{id}/exchange`: exchanges messages with a kitchen. Requires that kitchen's token. See docs/orders/exchange.md.
+/// `POST /v1/kitchens/{id}/exchange`: exchanges messages with a kitchen. Requires that kitchen's token. See docs/orders/backend.md.
 #[utoipa::path(
     post,
     path = "/v1/kitchens/{id}/exchange",
@@ -31,7 +31,7 @@ pub struct ExchangeQuery {
     tag = "kitchens",
     params(("id" = protocol::Id, Path, description = "Kitchen ID."), ExchangeQuery),
     request_body = ExchangeRequest,
-    responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. docs/orders/exchange.md describes it.")),
+    responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. docs/orders/backend.md describes it.")),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
 pub async fn exchange(
