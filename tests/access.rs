@@ -19,7 +19,7 @@ fn start_closed_kitchen() -> Kitchen {
     })
 }
 
-/// Runs `brigade ctl` with a token in its environment, or without one.
+/// Runs `brigade ctl`, passing `token` (if any) in the environment.
 fn ctl(kitchen: &Kitchen, token: Option<&str>, words: &[&str]) -> Ended {
     let api = kitchen.api();
     let args: Vec<&str> = ["ctl", "--api", &api].into_iter().chain(words.iter().copied()).collect();
@@ -74,7 +74,11 @@ fn tokens_can_be_added_listed_used_and_revoked() {
         added.stdout.lines().find_map(|line| line.strip_prefix("token  ")).expect("the token is printed").to_owned();
     assert!(added.stdout.contains("can't be shown again"), "{}", added.stdout);
     let again = ctl(&kitchen, admin.as_deref(), &words);
-    assert!(again.code() == 0 && !again.stdout.contains(&token) && again.stdout.contains("already existed"), "{}", again.stdout);
+    assert!(
+        again.code() == 0 && !again.stdout.contains(&token) && again.stdout.contains("already existed"),
+        "{}",
+        again.stdout
+    );
     assert_eq!(ctl(&kitchen, Some(&token), &["orders", "place", "--recipe", "margherita", "--id", "t7"]).code(), 0);
     let forbidden = ctl(&kitchen, Some(&token), &["tokens", "list"]);
     assert!(forbidden.code() == 1 && forbidden.stderr.contains("operator"), "{}", forbidden.stderr);
@@ -158,7 +162,7 @@ fn tokens_never_appear_in_log_or_data() {
 }
 
 #[test]
-fn no_first_token_is_created_if_admin_token_is_configured() {
+fn configured_admin_token_disables_first_token() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let path = dir.path().join("token");
     let token = "0123456789abcdef0123456789abcdef";

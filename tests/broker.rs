@@ -1,4 +1,4 @@
-//! Tests what Brigade requires of an MQTT broker. Most tests run against both the embedded broker and a real mosquitto.
+//! Tests the MQTT broker behaviour that Brigade relies on. Most tests run against both the embedded broker and a real mosquitto.
 
 mod broker_v311;
 
@@ -9,10 +9,10 @@ use brigade::mqtt::testing::AnyBroker;
 use brigade::mqtt::{Acks, Client, Error, Event, Message, Options, Publication, Qos, Session};
 use broker_v311::V311;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 async fn next_event(client: &mut Client) -> Event {
-    let next = tokio::time::timeout(PATIENCE, client.events.next()).await;
+    let next = tokio::time::timeout(TIMEOUT, client.events.next()).await;
     next.expect("an event arrives within the time limit").expect("the connection is open")
 }
 
@@ -117,7 +117,7 @@ async fn retained_messages_reach_new_subscribers() {
 }
 
 #[tokio::test]
-async fn will_message_is_published_only_if_connection_is_lost() {
+async fn will_is_published_only_on_connection_loss() {
     for_each_broker(async |broker| {
         let (mut reader, _) = connect(subscriber(broker, "reader", "will/+")).await;
         let with_will = |id: &str| {
@@ -126,7 +126,7 @@ async fn will_message_is_published_only_if_connection_is_lost() {
             options
         };
         let (polite, _) = connect(with_will("polite")).await;
-        polite.close(PATIENCE).await;
+        polite.close(TIMEOUT).await;
         let (rude, _) = connect(with_will("rude")).await;
         drop(rude);
         assert_eq!(next_message(&mut reader).await.topic(), "will/rude");
@@ -148,13 +148,13 @@ async fn client_with_same_id_disconnects_existing_client() {
 }
 
 #[tokio::test]
-async fn qos_1_messages_are_queued_for_offline_session_until_expiry() {
+async fn offline_session_queues_qos_1_messages_until_expiry() {
     for_each_broker(async |broker| {
         let mut options = subscriber(broker, "sleeper", "s/+");
         options.session = Session::Resume { expiry: Duration::from_secs(60) };
         let (sleeper, session_present) = connect(options.clone()).await;
         assert!(!session_present);
-        sleeper.close(PATIENCE).await;
+        sleeper.close(TIMEOUT).await;
         let (writer, _) = connect(Options::new(broker.url(), "writer")).await;
         writer
             .publisher
@@ -173,7 +173,7 @@ async fn qos_1_messages_are_queued_for_offline_session_until_expiry() {
 }
 
 #[tokio::test]
-async fn unacknowledged_message_is_delivered_again() {
+async fn unacknowledged_message_is_redelivered() {
     for_each_broker(async |broker| {
         let mut options = subscriber(broker, "careful", "c");
         options.session = Session::Resume { expiry: Duration::from_secs(60) };
@@ -188,7 +188,7 @@ async fn unacknowledged_message_is_delivered_again() {
         // The broker processes packets in order. Once it has acknowledged this message, it has also processed the acknowledgement above.
         // Otherwise, the next connection could take over the session first.
         careful.publisher.publish_acknowledged(publication("after-the-ack", "")).await.unwrap();
-        careful.close(PATIENCE).await;
+        careful.close(TIMEOUT).await;
         options.subscriptions.clear();
         let (mut careful, _) = connect(options).await;
         let again = next_message(&mut careful).await;
@@ -253,7 +253,7 @@ async fn client_stops_if_broker_is_unreachable() {
 }
 
 #[tokio::test]
-async fn clients_are_disconnected_and_port_is_free_after_embedded_broker_stops() {
+async fn embedded_broker_shutdown_disconnects_clients_and_frees_port() {
     use brigade::mqtt::broker::{self, Broker};
     let broker = Broker::start(broker::Options::loopback()).unwrap();
     let address = broker.address();
@@ -272,7 +272,7 @@ async fn embedded_broker_with_storage_keeps_retained_messages() {
     let broker = Broker::start(options()).unwrap();
     let (writer, _) = connect(Options::new(broker.url(), "writer")).await;
     writer.publisher.publish_acknowledged(publication("kept", "x").retained(true)).await.unwrap();
-    writer.close(PATIENCE).await;
+    writer.close(TIMEOUT).await;
     tokio::task::spawn_blocking(move || broker.stop()).await.unwrap();
     let broker = Broker::start(options()).unwrap();
     let (mut reader, _) = connect(subscriber_at(&broker.url(), "reader", "kept")).await;

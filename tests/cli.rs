@@ -97,7 +97,7 @@ fn golden(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden/cli").join(format!("{name}.txt"))
 }
 
-/// Returns everything that the command prints with `--help`, on standard output and standard error.
+/// Returns the combined stdout and stderr of `command --help`.
 fn help(command: &str) -> String {
     let words: Vec<&str> = command.split_whitespace().chain(["--help"]).collect();
     let words = if command.ends_with("help") || command == "nonsense" { &words[..words.len() - 1] } else { &words[..] };
@@ -224,7 +224,7 @@ fn exit_code_distinguishes_refusal_usage_error_and_unreachable_api() {
 }
 
 #[test]
-fn health_exit_code_distinguishes_ready_from_alive() {
+fn health_exit_code_distinguishes_readiness_from_liveness() {
     let kitchen = Kitchen::open();
     let health = |words: &[&str]| run(brigade(&[&["health"], words].concat()));
     let url = kitchen.api();

@@ -15,7 +15,7 @@ fn file(name: &str) -> PathBuf {
 }
 
 #[test]
-fn node_configs_differ_only_in_node_number() {
+fn node_configs_differ_only_in_node_id() {
     let text = |n: u32| std::fs::read_to_string(file(&format!("node{n}.toml"))).expect("the file exists");
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let mut issue = brigade(&["certs", "issue", "--config", &file("node1.toml").to_string_lossy()]);
@@ -67,7 +67,7 @@ fn compose_kitchen_file_is_valid_for_each_node() {
 }
 
 #[test]
-fn files_mounted_by_compose_exist_and_systemd_units_are_hardened() {
+fn compose_mounts_exist_and_systemd_units_are_hardened() {
     let read = |name: &str| std::fs::read_to_string(file(name)).expect("the file exists");
     let compose = read("../docker-compose.yml");
     let mounted = compose.split_whitespace().filter_map(|word| word.trim_matches(['"', '[', ',']).strip_prefix("./"));

@@ -44,7 +44,7 @@ fn orders_of_all_sizes_are_delivered_once() {
 }
 
 #[test]
-fn nothing_is_lost_or_repeated_if_leaders_are_killed() {
+fn leader_crashes_cause_no_loss_or_duplication() {
     let (report, output) = run_demo(&["--orders", "4", "--pizzas", "2", "--speed", "20", "--kill-leader-every", "4"]);
     assert_all_delivered_once(&report, 4, 8);
     assert!(output.status.success());

@@ -14,7 +14,7 @@ use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-/// A site at which no processes are running yet: a configuration, certificates, and a directory for the enrolment files.
+/// A site before startup: a configuration, certificates, and a directory for the enrolment files.
 struct Site {
     dir: tempfile::TempDir,
     api: String,
@@ -378,7 +378,7 @@ fn conformance_kit_works_over_tls() {
 }
 
 #[test]
-fn keys_and_edited_files_are_kept_if_enrolment_is_repeated() {
+fn enrolling_again_preserves_keys_and_edited_files() {
     let site = Site::new();
     let first = site.enrol_successfully(&["robot1", "--kind", "robot.before_oven"]);
     for word in ["its key is new", "broker_user.password_file", "restart mosquitto", "devices/robot1"] {

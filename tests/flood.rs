@@ -1,6 +1,6 @@
-//! Tests a controller process with thousands of simultaneous clients: some send bad requests, some send very slowly, and some follow events. The
-//! controller must still accept orders, and its memory use must stay within a limit. With `--nocapture`, the tests print their measurements.
-//! docs/orders/api.md contains results measured on one machine.
+//! Floods a controller process with thousands of concurrent clients that send bad requests, send very slowly or stream events. The
+//! controller must keep accepting orders with bounded memory. `--nocapture` prints the measurements; see docs/orders/api.md for results
+//! from one machine.
 
 #[path = "support/process.rs"]
 mod process;
@@ -26,8 +26,8 @@ const ORDER_EVERY: Duration = Duration::from_millis(20);
 /// Maximum increase in resident memory, in MiB. It allows for hyper's buffers for a thousand connections, and for memory that the allocator
 /// does not return.
 const EXTRA_MIB_MAX: f64 = 150.0;
-/// Maximum CPU time for sending the events of a hundred orders to a thousand followers, in milliseconds. Usually, it takes less than half of
-/// this. The limit would be exceeded if the controller read the database and encoded the events separately for each follower.
+/// CPU budget for streaming the events of 100 orders to 1,000 subscribers, in milliseconds. A typical run uses less than half. Reading and
+/// encoding the events separately for each subscriber would exceed it.
 const FOLLOWERS_MS_MAX: u64 = 5_000;
 /// Maximum median time to accept an order, in milliseconds. It allows for a two-core machine that also runs all clients.
 const ACCEPTED_MS_MAX: u64 = 2_000;
@@ -75,7 +75,7 @@ impl std::fmt::Display for ResponseTimes {
     }
 }
 
-/// Places orders one after another: at least `at_least` orders, and then more until `go_on` is false. All of them must be accepted.
+/// Places `at_least` orders sequentially, then continues while `go_on` is true. Every order must be accepted.
 async fn place_orders(api: String, name: &str, at_least: usize, go_on: Arc<AtomicBool>) -> ResponseTimes {
     let (client, mut took) = (client(), Vec::new());
     let mut interval = tokio::time::interval(ORDER_EVERY);
@@ -227,13 +227,13 @@ async fn follow(address: String, until: String, open: Arc<AtomicU64>) -> usize {
         if text.contains(&until) {
             return bytes;
         }
-        // Keep the end, because the text may be split between two chunks.
+        // Keep the tail, because the text may span two chunks.
         text = text.split_off(text.len().saturating_sub(2 * until.len()).min(text.len()));
     }
 }
 
 #[test]
-fn thousand_event_streams_do_not_delay_orders() {
+fn many_event_streams_do_not_delay_orders() {
     const ORDERS: usize = 100;
     let mut kitchen = Kitchen::open();
     let (api, address) = (kitchen.api(), kitchen.node.api.clone());

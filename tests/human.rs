@@ -1,6 +1,6 @@
-//! Tests a person with a tablet who replaces the only after-oven robot in a kitchen.
+//! Tests that a person with a tablet can replace a kitchen's only after-oven robot.
 //!
-//! The controller runs as a separate process. The devices and the tablet's server run in the test's process. The simulated person sends the
+//! The controller runs as a separate process. The devices and the tablet's server run in the test process. The simulated person sends the
 //! same HTTP requests as the buttons of the tablet's page, and moves pizzas in the simulated world.
 
 #[path = "support/process.rs"]
@@ -178,7 +178,7 @@ fn person_is_available_only_while_page_is_open() {
     let site = Site::open(PageAccess::default());
     site.post("/desk/presence", json!({ "works": true }));
     wait_for("the person to be available", || (site.person()["mode"] == "AUTOMATIC").then_some(()));
-    // Stop sending requests to the tablet's server, as if the tablet's battery were empty.
+    // Stop sending requests to the tablet's server, as if the tablet's battery had died.
     wait_for("the person to be unavailable", || (site.person()["mode"] == "MANUAL").then_some(()));
     assert_eq!(site.person()["state"], "SUSPENDED");
     wait_for("the person to be available again", || {
@@ -238,7 +238,7 @@ fn tablet_refuses_wrong_tokens_and_foreign_origins() {
     assert_eq!(send(&|r| r.bearer_auth(token).header("origin", "null")), 403);
     // DNS rebinding: a foreign host name resolves to this machine.
     assert_eq!(send(&|r| r.bearer_auth(token).header("host", "elsewhere.example")), 421);
-    // Any website can submit a form, but a form can't have the content type JSON.
+    // Any website can submit a form, but not with a JSON content type.
     let form = site.http.post(format!("http://{}/desk/presence", site.tablet)).body("{\"works\":true}");
     let form = form.header("content-type", "text/plain").bearer_auth(token);
     assert_eq!(site.kitchen.block_on(async { form.send().await.unwrap().status().as_u16() }), 422);

@@ -1,5 +1,4 @@
-//! Tests kitchens with several real controller processes: while orders are being made, nodes fail, are replaced or are in maintenance. Some
-//! kitchens have a witness.
+//! Tests node failure, replacement and maintenance with real controller processes while orders are in progress, with and without a witness.
 
 #[path = "support/process.rs"]
 mod process;
@@ -106,7 +105,7 @@ impl Site {
             .unwrap_or_default()
     }
 
-    /// Returns the node that reports that it is in charge.
+    /// Returns the node that claims to be in charge.
     fn in_charge(&self) -> Option<u64> {
         let says = |node: &u64| {
             let cluster = self.get(*node, "/v1/cluster");
@@ -191,7 +190,7 @@ fn kitchen_with_witness_tolerates_loss_of_any_node() {
 }
 
 #[test]
-fn wiped_node_can_be_replaced_after_killing_replace_command() {
+fn interrupted_replacement_of_wiped_node_can_be_retried() {
     let mut site = Site::open(3, None);
     site.cook("before");
     let leader = site.in_charge().expect("a node is in charge of a NORMAL kitchen");

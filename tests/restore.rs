@@ -72,7 +72,7 @@ fn restored_kitchen_controls_devices_and_finishes_orders() {
 }
 
 #[test]
-fn data_directory_can_be_backed_up_after_controller_is_killed() {
+fn offline_backup_works_after_controller_crash() {
     let mut kitchen = Kitchen::open();
     kitchen.order("taken");
     let dir = kitchen.node.data_dir.clone();

@@ -48,7 +48,7 @@ async fn load_and_bake(controller: &mut Controller, robot: &str, bake_ms: u64) {
 }
 
 #[tokio::test]
-async fn pizza_moves_from_first_robot_through_oven_to_second_robot() {
+async fn pizza_passes_through_whole_line() {
     for broker in AnyBroker::all() {
         let (line, stop) = start(vec![broker.url()], &["robot1", "oven1", "robot3", "camera1"]);
         let mut controller = Controller::connect(&broker.url(), &kitchen()).await;
@@ -143,7 +143,7 @@ async fn devices_switch_broker_and_finish_running_tasks() {
 }
 
 #[tokio::test]
-async fn devices_switch_broker_if_it_has_no_controller() {
+async fn devices_leave_broker_with_no_controller() {
     let [without_controller, with_controller] =
         [0, 1].map(|_| brigade::mqtt::broker::Broker::start(brigade::mqtt::broker::Options::loopback()).unwrap());
     let (_line, _stop) = start(vec![without_controller.url(), with_controller.url()], &["robot1"]);

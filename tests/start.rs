@@ -27,7 +27,7 @@ fn assert_one_line_error(ended: &Ended, code: i32, words: &[&str]) {
 }
 
 #[test]
-fn error_for_invalid_configuration_contains_key() {
+fn configuration_error_names_invalid_key() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let good = Node::new(dir.path().join("data"));
     let more = |more: &str| Node { more: more.to_owned(), ..good.clone() }.text();
@@ -54,7 +54,7 @@ fn error_for_invalid_configuration_contains_key() {
 }
 
 #[test]
-fn error_for_invalid_environment_variable_contains_its_name() {
+fn environment_error_names_invalid_variable() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let path = Node::new(dir.path().join("data")).write("node.toml");
     let with = |name: &str, value: &str| {
@@ -129,7 +129,7 @@ fn new_kitchen_applies_settings_that_require_newest_rules_version() {
 }
 
 #[test]
-fn controller_without_free_file_descriptors_exits_with_code_1() {
+fn file_descriptor_exhaustion_exits_with_code_1() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let config = Node::new(dir.path().join("data")).write("node.toml");
     let program = brigade(&["controller", "--config", &config.to_string_lossy()]);
@@ -141,7 +141,7 @@ fn controller_without_free_file_descriptors_exits_with_code_1() {
 }
 
 #[test]
-fn data_directory_of_another_node_is_refused_and_unchanged() {
+fn foreign_data_directory_is_rejected_and_left_untouched() {
     let kitchen = Kitchen::open();
     kitchen.order("t1");
     let Kitchen { node, dir, process, .. } = kitchen;
@@ -169,7 +169,7 @@ fn data_directory_in_use_is_refused() {
 }
 
 #[test]
-fn error_for_port_in_use_contains_configuration_key() {
+fn port_conflict_error_names_configuration_key() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let good = Node::new(dir.path().join("data"));
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("loopback has free ports");
@@ -185,7 +185,7 @@ fn error_for_port_in_use_contains_configuration_key() {
 }
 
 #[test]
-fn broker_device_and_demo_report_failed_start_in_one_line() {
+fn subcommands_print_startup_errors_on_one_line() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("loopback has free ports");
     let address = taken.local_addr().expect("a bound listener has an address").to_string();
     assert_one_line_error(&run(brigade(&["broker", "--listen", &address])), 1, &[&address, "use"]);

@@ -56,7 +56,7 @@ fn nanos(span: &Value, key: &str) -> u128 {
 }
 
 #[test]
-fn ready_order_has_one_trace_with_all_devices() {
+fn completed_order_emits_one_trace_covering_all_devices() {
     let collector = Collector::start();
     let traces = format!("[traces]\nendpoint = {:?}\n", collector.url);
     let kitchen = Kitchen::open_with(|node| node.more += &traces).with_devices();

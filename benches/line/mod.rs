@@ -32,7 +32,7 @@ pub struct Bench {
     pub spent: Duration,
     pub applied: u64,
     pub bytes: u64,
-    /// Time spent on each entry that needed a full scheduling pass, because a robot before the ovens was idle.
+    /// Duration of each full scheduling pass. An entry triggers one if a before-oven robot is idle.
     pub passes: Vec<Duration>,
     devices: BTreeMap<DeviceId, QuickDevice>,
     holds: BTreeMap<(DeviceId, u8), Content>,
@@ -56,7 +56,7 @@ impl Bench {
         };
         bench.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         bench.apply(Command::RaiseRules { to: Rules::NEWEST });
-        // Accept orders even if many are open.
+        // Accept orders even with a long backlog.
         let settings = Settings { admit_late_ms: 30 * 24 * 3_600_000, ..Settings::default() };
         bench.apply(Command::Configure { settings });
         for recipe in built_in_menu() {

@@ -5,7 +5,7 @@ use brigade::kitchen::recipe::NMinusOne;
 use brigade::simulate::arrivals::{at_once, reference_menu};
 use brigade::simulate::{Plan, run};
 
-/// Line layouts, each with two numbers of pizzas for which the solver is still fast enough.
+/// Line layouts, each with two pizza counts small enough for the solver.
 const SIZES: [(&str, [usize; 2]); 3] = [("1/2/1", [6, 8]), ("2/3/1", [6, 8]), ("2/4/2", [7, 9])];
 /// Seeds for the instances of each size.
 const SEEDS: std::ops::Range<u64> = 0..5;

@@ -26,7 +26,7 @@ const ALL_TIMES: [Times; 3] = [
     Times { name: "robots fail", noise_permille: 0, failures: ROBOTS },
 ];
 
-/// Reserve in case a robot fails, number of shelf slots, and name in the table.
+/// Policies to compare, as (N-1 policy, shelf slots, label).
 const POLICIES: [(NMinusOne, u8, &str); 4] = [
     (NMinusOne::Off, 0, "off"),
     (NMinusOne::Strict, 0, "strict"),

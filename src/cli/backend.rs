@@ -18,7 +18,7 @@ use crate::{protocol, shutdown, telemetry};
 
 /// Exit code for an invalid configuration.
 const INVALID_CONFIGURATION: u8 = 2;
-/// Minimum length of a token created elsewhere: 128 bits as hexadecimal digits.
+/// Minimum length of an externally generated token: 128 bits as hexadecimal digits.
 const TOKEN_LENGTH_MIN: usize = 32;
 /// Maximum number of connections. Every kitchen keeps one open, and so does every client that is following an order.
 const CONNECTIONS_MAX: usize = 20_000;
@@ -27,13 +27,13 @@ const CONNECTIONS_MAX: usize = 20_000;
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = false)]
 pub struct Args {
-    /// Read the configuration from this TOML file; see docs/orders/backend.md
+    /// Configuration file (TOML); see docs/orders/backend.md
     #[arg(long, value_name = "FILE", global = true)]
     config: Option<PathBuf>,
-    /// Use this database: sqlite://file or postgres://user:password@host/name [default: sqlite://brigade.db]
+    /// Database URL: sqlite://file or postgres://user:password@host/name [default: sqlite://brigade.db]
     #[arg(long, value_name = "URL", global = true)]
     database: Option<String>,
-    /// Listen on this address [default: 127.0.0.1:8080]
+    /// Address to listen on [default: 127.0.0.1:8080]
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
     #[command(subcommand)]
@@ -46,10 +46,10 @@ enum Command {
     ///
     /// The command writes directly to the database, so it works whether or not the backend is running.
     Token {
-        /// Set the token's role
+        /// Role to grant to the token
         #[arg(long, value_enum)]
         role: TokenRole,
-        /// Set the name of the token's owner
+        /// Name of the token's owner
         #[arg(long)]
         name: String,
     },
@@ -71,11 +71,11 @@ enum Command {
 enum TokenRole {
     /// Can place and follow orders
     Client,
-    /// Can use every endpoint except the one for kitchens
+    /// Can use every endpoint except the one reserved for kitchens
     Operator,
 }
 
-/// Runs the backend or a subcommand. Exit codes: 1 for errors that may be temporary, 2 for an invalid configuration.
+/// Runs the backend or a subcommand. Exit codes: 1 for possibly transient errors, 2 for an invalid configuration.
 pub async fn run(args: Args) -> ExitCode {
     let options = match args.options() {
         Ok(options) => options,
@@ -169,7 +169,7 @@ async fn register(options: Options, kitchen: protocol::Id, token_file: Option<&P
     Ok(())
 }
 
-/// Reads a token that was created elsewhere. Rejects short tokens, because they could be guessed.
+/// Reads an externally generated token. Rejects short tokens, because they could be guessed.
 fn read_token(path: &Path) -> Result<String> {
     let text = std::fs::read_to_string(path).with_context(|| format!("--token-file {}", path.display()))?;
     let token = text.trim();

@@ -13,13 +13,13 @@ use crate::{shutdown, telemetry};
 
 #[derive(clap::Args)]
 pub struct Args {
-    /// Listen on this address; non-loopback addresses require --password-file
+    /// Address to listen on; non-loopback addresses require --password-file
     #[arg(long, default_value = "127.0.0.1:1883")]
     listen: SocketAddr,
-    /// Read passwords from this mosquitto password file, and reload it when it changes
+    /// Password file in mosquitto format, reloaded when it changes
     #[arg(long, value_name = "FILE", requires = "acl_file")]
     password_file: Option<PathBuf>,
-    /// Read access rules from this mosquitto ACL file
+    /// ACL file in mosquitto format
     #[arg(long, value_name = "FILE", requires = "password_file")]
     acl_file: Option<PathBuf>,
     /// Use TLS with node.pem and node.key from this directory

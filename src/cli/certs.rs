@@ -40,13 +40,13 @@ enum Command {
 
 #[derive(clap::Args)]
 struct Issue {
-    /// Read the list of nodes from any node's configuration (TOML)
+    /// Any node's configuration file (TOML), used for the list of nodes
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Write the CAs and certificates to this directory (created if missing)
+    /// Output directory for the CAs and certificates (created if missing)
     #[arg(long, value_name = "DIR", default_value = "certs")]
     out: PathBuf,
-    /// Add this host name or address to every server certificate; repeatable
+    /// Extra host name or address for every server certificate; repeatable
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
     /// Also issue a certificate for this server, such as a broker; repeatable
@@ -176,7 +176,7 @@ mod tests {
     use super::host;
 
     #[test]
-    fn port_and_brackets_are_removed_from_host() {
+    fn host_strips_port_and_brackets() {
         assert_eq!(host("10.0.0.11:7400"), "10.0.0.11");
         assert_eq!(host("[fd00::1]:7400"), "fd00::1");
         assert_eq!(host("k1-a.example:7400"), "k1-a.example");

@@ -12,7 +12,7 @@ const INVALID_CONFIGURATION: u8 = 2;
 
 #[derive(clap::Args)]
 pub struct Args {
-    /// Read the node's configuration from this TOML file
+    /// Node configuration file (TOML)
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
     /// Check the configuration, print all errors or a summary, and exit
@@ -20,7 +20,7 @@ pub struct Args {
     check: bool,
 }
 
-/// Runs the controller. Exit codes: 1 for errors that may be temporary, 2 for an invalid configuration, 70 for storage that can't be
+/// Runs the controller. Exit codes: 1 for possibly transient errors, 2 for an invalid configuration, 70 if the storage can't be
 /// trusted.
 pub async fn run(args: Args) -> ExitCode {
     if args.check {

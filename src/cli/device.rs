@@ -10,16 +10,16 @@ use crate::{protocol, shutdown, telemetry};
 /// Arguments of `brigade device`. They override the line file.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Read the kitchen, brokers, devices and faults from this TOML file [default: 4 robots, 4 ovens, 3 cameras]
+    /// TOML file that defines the kitchen, brokers, devices and injected faults [default: 4 robots, 4 ovens, 3 cameras]
     #[arg(long, value_name = "FILE")]
     line: Option<PathBuf>,
-    /// Connect to the kitchen with this name [default: from --line, or demo]
+    /// Name of the kitchen to connect to [default: from --line, or demo]
     #[arg(long)]
     kitchen: Option<protocol::Id>,
-    /// Connect to the broker at this URL; repeatable [default: from --line, or mqtt://127.0.0.1:1883]
+    /// Broker URL; repeatable [default: from --line, or mqtt://127.0.0.1:1883]
     #[arg(long, value_name = "URL")]
     broker: Vec<String>,
-    /// Run the devices at this percentage of their normal speed [default: from --line, or 100]
+    /// Device speed, as a percentage of normal [default: from --line, or 100]
     ///
     /// Durations specified in instructions, such as baking times, are not scaled.
     #[arg(long, value_name = "PERCENT")]

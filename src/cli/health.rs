@@ -17,13 +17,13 @@ const ERROR_CHARS_MAX: usize = 500;
 pub struct Args {
     /// URL to check: http(s)://host:port of a controller or backend, or mqtt(s)://host:port of a broker
     url: String,
-    /// Trust this CA certificate (PEM) for https and mqtts [default: system trust store]
+    /// CA certificate (PEM) to trust for https and mqtts [default: system trust store]
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
-    /// Check only that the server is alive, not that it is ready
+    /// Check liveness instead of readiness
     #[arg(long)]
     live: bool,
-    /// Give up after this many seconds
+    /// Timeout in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 5)]
     limit: u64,
 }

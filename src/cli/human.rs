@@ -1,4 +1,4 @@
-//! `brigade human`: serves the tablet page for a person who does the work of one of the kitchen's devices.
+//! `brigade human`: serves the tablet page for a person standing in for a device.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -21,19 +21,19 @@ const TOKEN_CHARACTERS_MIN: usize = 16;
     after_help = "Open the printed address on the tablet. docs/operate/pages.md describes the page and its setup."
 )]
 pub struct Args {
-    /// Use this device ID
+    /// Device ID to connect as
     #[arg(long)]
     id: DeviceId,
-    /// Connect to the kitchen with this name
+    /// Name of the kitchen to connect to
     #[arg(long, default_value = "demo")]
     kitchen: Id,
-    /// Connect to the broker at this URL; repeatable, in order of preference
+    /// Broker URL; repeatable, in order of preference
     #[arg(long, value_name = "URL", default_value = "mqtt://127.0.0.1:1883")]
     broker: Vec<String>,
-    /// Set the station where the person works
+    /// Station where the person works
     #[arg(long, value_enum, default_value = "after-oven")]
     station: Station,
-    /// Set the zone where the person works
+    /// Zone where the person works
     #[arg(long)]
     zone: Option<Id>,
     /// Log in to the broker with the password in this file
@@ -41,10 +41,10 @@ pub struct Args {
     /// The user name is the device ID.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
-    /// Trust this CA certificate (PEM) for mqtts
+    /// CA certificate (PEM) to trust for mqtts
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
-    /// Serve the page on this address; non-loopback addresses require --token-file
+    /// Address to serve the page on; non-loopback addresses require --token-file
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7480")]
     listen: SocketAddr,
     /// Require the token in this file to open the page
@@ -58,7 +58,7 @@ pub struct Args {
     /// Serve the page over https with this certificate (PEM)
     #[arg(long, value_name = "FILE", requires = "tls_key")]
     tls_cert: Option<PathBuf>,
-    /// Use this private key (PEM) for the certificate
+    /// Private key (PEM) for --tls-cert
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
     tls_key: Option<PathBuf>,
     /// Apply the person's actions to the devices simulated by `brigade device`
@@ -111,7 +111,8 @@ impl Args {
     }
 }
 
-/// Reads a secret from a file. Secrets are not arguments, because every user of the machine can read the command line.
+/// Reads a secret from a file. Secrets are never passed as arguments, because every user of the machine can read the
+/// command line.
 fn secret(path: &Path) -> Result<String> {
     let text = std::fs::read_to_string(path).with_context(|| format!("can't read {}", path.display()))?;
     Ok(text.trim().to_owned())

@@ -34,7 +34,7 @@ enum Command {
     Backend(backend::Args),
     /// Run a line of simulated robots, ovens and cameras
     Device(device::Args),
-    /// Serve the tablet page for a person who does a device's work
+    /// Serve the tablet page for a person standing in for a device
     Human(human::Args),
     /// Run an MQTT broker, for tests and small sites
     ///

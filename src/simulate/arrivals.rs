@@ -1,4 +1,4 @@
-//! Orders for a simulation: all at the start, at a rate with a peak, or from a file.
+//! Generates the orders for a simulation: as one initial batch, at random with a peak period, or from a file.
 
 use crate::kitchen::recipe::Gates;
 use crate::kitchen::{Millis, Recipe, RecipeId};
@@ -6,7 +6,7 @@ use crate::kitchen::{Millis, Recipe, RecipeId};
 use super::chance::Chance;
 use super::plan::{Arrival, BadPlan};
 
-/// Returns orders for one pizza each, all placed at the start. They use the menu's recipes in turn.
+/// Returns single-pizza orders that all arrive at the start, cycling through the menu.
 pub fn at_once(menu: &[Recipe], pizzas: usize, promise_ms: Option<Millis>) -> Vec<Arrival> {
     let order = |n: usize| Arrival { at: 0, items: vec![menu[n % menu.len()].id.clone()], promise_ms, priority: 0 };
     (0..pizzas).map(order).collect()
@@ -37,9 +37,9 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
 pub struct Rate {
     /// Pizzas per hour outside the peak.
     pub pizzas_per_hour: f64,
-    /// Time during which orders arrive.
+    /// Length of the ordering period.
     pub span_ms: Millis,
-    /// Factor by which the rate is multiplied in the middle third of this time.
+    /// Rate multiplier for the middle third of `span_ms`.
     pub peak: f64,
     /// Maximum number of pizzas in an order.
     pub items_max: u64,
@@ -112,7 +112,7 @@ mod tests {
     use crate::kitchen::recipe::built_in_menu;
 
     #[test]
-    fn from_text_parses_orders_and_reports_line_number_of_error() {
+    fn from_text_parses_orders_and_reports_error_line() {
         let menu = built_in_menu();
         let text = "# evening\n90 funghi,diavola 1200 5\n0 margherita  # first\n";
         let arrivals = from_text(text, &menu).unwrap();
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn number_of_pizzas_matches_requested_rate_inside_and_outside_peak() {
+    fn arrivals_match_base_and_peak_rates() {
         let menu = built_in_menu();
         let rate = Rate { pizzas_per_hour: 60.0, span_ms: 30 * 3_600_000, peak: 2.0, items_max: 3 };
         let arrivals = at_rate(&menu, rate, 3);

@@ -36,12 +36,12 @@ impl Chance {
         self.between(0, 999) < permille
     }
 
-    /// Returns a random time between two independent events. It is exponentially distributed with the given mean.
+    /// Returns an exponentially distributed interval with mean `mean_ms`.
     pub fn span(&mut self, mean_ms: Millis) -> Millis {
         (-(1.0 - self.unit()).ln() * mean_ms as f64).round() as Millis
     }
 
-    /// Returns a uniformly distributed random time that differs from `ms` by at most `permille` thousandths.
+    /// Returns `ms` with uniform jitter of up to `permille` thousandths in either direction.
     pub fn about(&mut self, ms: Millis, permille: u64) -> Millis {
         if permille == 0 {
             return ms;
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn random_durations_have_requested_mean_and_maximum_deviation() {
+    fn random_durations_respect_mean_and_bounds() {
         let mut chance = Chance::new(7);
         let mean = (0..20_000).map(|_| chance.span(1_000)).sum::<u64>() / 20_000;
         assert!((950..1_050).contains(&mean), "{mean}");

@@ -9,7 +9,7 @@ use crate::kitchen::{
     InstructionId, Lane, Millis, Mode, Report, Task, TaskReport, TaskState,
 };
 
-/// Typical time of an action, as stated in the device's facts.
+/// Typical duration of an action, as stated in the device's facts.
 const TYPICAL_MS: Millis = 200;
 
 /// A task on the device, with its progress.

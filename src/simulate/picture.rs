@@ -60,7 +60,7 @@ impl Scale {
         LEFT + self.width * at as f64 / self.until as f64
     }
 
-    /// Returns the number of minutes between two marks on the time axis. It is large enough that their labels do not overlap.
+    /// Returns the tick interval of the time axis, in minutes. It is chosen so that labels do not overlap.
     fn minutes_between_marks(self) -> u64 {
         let pixels_per_minute = self.width / (self.until as f64 / 60_000.0);
         let steps = [1, 2, 5, 10, 15, 30, 60, 120, 240, 480, 1_440];
@@ -103,7 +103,7 @@ fn legend() -> String {
     drawn + &cross(x, 34.0, x + 12.0, 46.0) + &text(x + 17.0, 44.0, "start", "", "cut short by a failure")
 }
 
-/// Draws thin lines across a chart at regular times, with labels below it.
+/// Draws the vertical grid lines of a chart, with time labels below them.
 fn time_axis(scale: Scale, top: f64, bottom: f64) -> String {
     let step = scale.minutes_between_marks();
     let mut drawn = String::new();

@@ -103,7 +103,7 @@ pub struct Failures {
     pub ovens_mtbf_ms: Millis,
     /// Mean time to repair a device.
     pub mttr_ms: Millis,
-    /// Bad verdicts per thousand inspections.
+    /// FAIL verdicts per thousand inspections.
     pub bad_permille: u64,
 }
 
@@ -121,7 +121,7 @@ pub struct Plan {
     pub noise_permille: u64,
     /// One-way latency between the controller and a device.
     pub link_ms: Millis,
-    /// Time that a person takes to decide an incident.
+    /// How long a person takes to resolve an incident.
     pub person_ms: Millis,
     /// Seed for all random numbers.
     pub seed: u64,

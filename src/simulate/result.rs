@@ -24,7 +24,7 @@ pub struct Span {
     pub from: Millis,
     /// End, in milliseconds from the start of the run.
     pub until: Millis,
-    /// Reason for an early end; empty if the task was completed.
+    /// Why the task was interrupted; empty if it completed.
     pub how: &'static str,
 }
 
@@ -76,7 +76,7 @@ pub struct Outcome {
     pub limit_per_hour: f64,
     /// The stage that determines the upper bound.
     pub bottleneck: &'static str,
-    /// Gain from one more executor at that stage, in percent.
+    /// Throughput gain from adding one executor to the bottleneck stage, in percent.
     pub one_more_gives_percent: f64,
     /// Median time from an order's arrival until it is ready.
     pub flow_p50_ms: Millis,
@@ -85,7 +85,7 @@ pub struct Outcome {
     /// Orders that were ready in time.
     pub promises_kept: usize,
     pub device_failures: u64,
-    /// Share of the time in which devices of each kind were working or occupied, in percent.
+    /// Utilization of each kind of device: the percentage of time spent working or occupied.
     pub busy_percent: BTreeMap<&'static str, f64>,
     /// Result of every order.
     #[serde(skip)]
@@ -95,7 +95,7 @@ pub struct Outcome {
     pub spans: Vec<Span>,
 }
 
-/// Figures collected during a run.
+/// Statistics collected during a run.
 #[derive(Default)]
 pub(super) struct Tally {
     orders: BTreeMap<OrderId, OrderResult>,
@@ -180,17 +180,17 @@ impl Tally {
     }
 }
 
-/// Maximum number of arrival times for which `bound_of` computes a bound, not counting the last arrival.
-const MOMENTS: usize = 64;
+/// Maximum number of arrival times that `bound_of` samples, in addition to the last one.
+const SAMPLES_MAX: usize = 64;
 
-/// Returns a lower bound on the makespan, and the limit that determines it. All orders that arrive at time t or later need at least a
-/// certain time after t, which gives a bound for each t. The function uses several arrival times as t, and returns the highest bound.
+/// Returns a lower bound on the makespan, and the bottleneck that determines it. For any time t, the run can't end before t plus the
+/// minimum time needed for the orders that arrive at or after t. Samples several arrival times as t, and returns the highest bound.
 fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Millis, Bottleneck)> {
     let mut moments: Vec<Millis> = plan.arrivals.iter().map(|a| a.at).collect();
     moments.sort_unstable();
     moments.dedup();
     let (first, last) = (*moments.first()?, *moments.last()?);
-    let step = moments.len().div_ceil(MOMENTS);
+    let step = moments.len().div_ceil(SAMPLES_MAX);
     let from = |moment: Millis| {
         let later = plan.arrivals.iter().filter(|a| a.at >= moment).flat_map(|a| &a.items);
         let pizzas: Vec<Recipe> = later.filter_map(|id| Some((*recipes.get(id)?).clone())).collect();
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn quantile_returns_one_of_the_values() {
+    fn quantile_uses_nearest_rank() {
         let values: Vec<u64> = (1..=100).collect();
         assert_eq!((quantile(&values, 50), quantile(&values, 95), quantile(&values, 100)), (50, 95, 100));
         assert_eq!((quantile(&[7], 5), quantile(&[], 50)), (7, 0));

@@ -14,7 +14,7 @@ use super::plan::Plan;
 use super::result::{Outcome, Tally};
 use super::world::World;
 
-/// Time after which a silent device is considered lost.
+/// A device that is silent for this long is considered lost.
 const LOST_MS: Millis = 5_000;
 /// Maximum time that a run continues after the last order arrives.
 const RUN_LIMIT_MS: Millis = 48 * 3_600_000;
@@ -35,7 +35,7 @@ enum Event {
     Silent(usize, u64),
     /// A device is repaired.
     Repaired(usize),
-    /// A person decides an incident.
+    /// A person resolves an incident.
     Answer(u64),
     /// One of the kitchen's deadlines may be due.
     Deadline,
@@ -183,7 +183,7 @@ impl<'a> Simulation<'a> {
         self.schedule_effects(applied)
     }
 
-    /// Schedules the effects of an entry: instructions for devices, people's answers to questions, and the next deadline.
+    /// Schedules the effects of an entry: instructions for devices, incident resolutions, and the next deadline.
     fn schedule_effects(&mut self, applied: Applied) -> Reply {
         rows::write(&mut self.archive, &applied.archive);
         self.tally.count(&applied.events, self.now);

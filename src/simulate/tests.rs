@@ -15,7 +15,7 @@ fn plan(line: &str, pizzas: usize) -> Plan {
 }
 
 #[test]
-fn ovens_are_busy_most_of_the_time_if_nothing_fails() {
+fn oven_utilization_is_high_without_failures() {
     let outcome = run(&plan("2/4/2", 80));
     assert_eq!((outcome.packed, outcome.remade), (80, 0), "{:?}", outcome.remade_by);
     assert!(outcome.makespan_by_bound < 1.06, "{}", outcome.makespan_by_bound);
@@ -60,7 +60,7 @@ fn refused_orders_are_counted_and_first_reason_is_recorded() {
 }
 
 #[test]
-fn fewer_pizzas_burn_with_shelf_if_robots_fail() {
+fn shelf_reduces_burnt_pizzas_when_robots_fail() {
     let burnt = |slots: Option<u8>| {
         let mut sum = (0, 0);
         for seed in 0..3 {

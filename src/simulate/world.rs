@@ -22,7 +22,7 @@ pub struct World {
     pub spans: Vec<Span>,
 }
 
-/// A task that has started: its device, attempt and end.
+/// A task that has just started, and the time it is due to finish.
 pub struct Started {
     pub machine: usize,
     pub attempt: AttemptId,
@@ -98,7 +98,7 @@ impl World {
         Started { machine: number, attempt, ends_at: now + takes_ms }
     }
 
-    /// Finishes a task if its time has passed, and moves the pizza.
+    /// Finishes a task once its duration has elapsed, and moves the pizza.
     pub fn finish(&mut self, number: usize, attempt: AttemptId, now: Millis) {
         let Some(work) = self.machines[number].tasks.get(&attempt) else { return };
         if work.state != TaskState::Running || work.started_at + work.takes_ms > now {

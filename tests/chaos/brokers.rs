@@ -17,7 +17,7 @@ fn no_orders_are_lost_if_mosquitto_is_killed() {
 
 /// Row 22 of the failure catalogue.
 #[test]
-fn no_orders_are_lost_if_mosquitto_loses_its_data() {
+fn orders_survive_mosquitto_data_loss() {
     let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
     kitchen.start_guests(2);
     kitchen.wait_until_baking();

@@ -1,4 +1,4 @@
-//! Tests kitchens whose network links are cut.
+//! Tests kitchens under network partitions.
 
 use brigade_check_history::{Answer, Ask, Need};
 
@@ -71,7 +71,7 @@ fn leader_cut_off_from_broker_hands_over_leadership() {
 
 /// Row 43 of the failure catalogue.
 #[test]
-fn devices_switch_broker_if_controllers_cannot_reach_it() {
+fn devices_leave_broker_unreachable_by_controllers() {
     let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(2), ..plan() }, 1);
     kitchen.start_guests(2);
     kitchen.wait_until_baking();
@@ -95,7 +95,7 @@ fn devices_switch_broker_if_controllers_cannot_reach_it() {
 
 /// Row 21 of the failure catalogue, with a silent failure: the link is cut only from the broker to the devices, and neither side gets an error.
 #[test]
-fn devices_cut_off_from_broker_do_not_start_tasks_without_lease() {
+fn partitioned_devices_do_not_start_tasks_without_lease() {
     let kitchen = TestKitchen::with_orders(&Plan { wiring: Wiring::Proxied, ..plan() }, 2);
     kitchen.wait_until_baking();
     let at = kitchen.cut(&[(Party::Broker(1), Party::Devices)]);

@@ -8,7 +8,7 @@ use crate::harness::{Brokers, Plan, TestKitchen};
 
 /// Rows 21 and 25 of the failure catalogue: the leader is killed together with its embedded broker.
 #[test]
-fn nothing_is_lost_or_repeated_after_killing_leader_and_its_broker() {
+fn killing_leader_and_broker_causes_no_loss_or_duplication() {
     let mut kitchen = TestKitchen::with_orders(&Plan::default(), 2);
     kitchen.start_guests(2);
     kitchen.wait_until_baking();
@@ -31,7 +31,7 @@ fn kitchen_recovers_if_all_controllers_are_killed() {
 
 /// Rows 25 and 41 of the failure catalogue: a follower is killed, and all devices lose power.
 #[test]
-fn no_orders_are_lost_if_follower_is_killed_and_devices_reboot() {
+fn orders_survive_follower_crash_and_device_reboot() {
     let mut kitchen = TestKitchen::with_orders(&Plan::default(), 2);
     kitchen.wait_until_baking();
     let follower = kitchen.followers()[0];
@@ -60,7 +60,7 @@ fn resumed_leader_does_not_control_devices() {
 
 /// Row 28 of the failure catalogue.
 #[test]
-fn kitchen_stops_without_majority_and_continues_once_majority_returns() {
+fn kitchen_pauses_until_quorum_is_restored() {
     let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 4);
     kitchen.wait_until_baking();
     let (leader, followers) = (kitchen.leader(), kitchen.followers());
@@ -99,7 +99,7 @@ fn kitchen_stops_without_majority_and_continues_once_majority_returns() {
 
 /// Invariants 6 and 9: after a long absence, a replica catches up by installing a snapshot, and then has the same state as the others.
 #[test]
-fn absent_replica_catches_up_by_installing_snapshot() {
+fn lagging_replica_catches_up_from_snapshot() {
     let mut kitchen = TestKitchen::open(&Plan { snapshot_every: 40, ..Plan::default() });
     let follower = kitchen.followers()[0];
     kitchen.kill(&[follower]);

@@ -63,8 +63,8 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
     println!("{}", describe_delays(&history));
 }
 
-/// Restarts one node after another, as a service manager does during an update. The node in charge is restarted last. Guests repeat failed
-/// requests with the same idempotency key, so every order is created exactly once.
+/// Restarts the nodes one at a time, as in a rolling update, with the node in charge last. Guests retry failed requests with the same
+/// idempotency key, so every order is created exactly once.
 #[test]
 fn no_requests_are_lost_during_rolling_restart_under_load() {
     let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
@@ -79,7 +79,7 @@ fn no_requests_are_lost_during_rolling_restart_under_load() {
     println!("{}; {}", describe_delays(&history), describe_calls(&history));
 }
 
-/// Summarizes how many calls were made, and how many of them had to be repeated.
+/// Summarizes the number of calls and retries.
 fn describe_calls(history: &History) -> String {
     let calls = calls(history);
     let unanswered = |answer: &Answer| matches!(answer, Answer::NotApplied { .. } | Answer::Unknown { .. });
@@ -103,8 +103,7 @@ fn program_with_older_rules_version_refuses_to_start() {
     kitchen.finish_and_verify(&[Need::Kill]);
 }
 
-/// Summarizes how long it takes until a device receives the instruction that results from a log entry, measured from the time when the first
-/// replica applied the entry. Includes only instructions that start a task.
+/// Summarizes the latency of `task.start` instructions, from when the log entry is first applied until the device receives the instruction.
 fn describe_delays(history: &History) -> String {
     let mut applied: BTreeMap<u64, u64> = BTreeMap::new();
     for (_, fact) in history.replicas() {

@@ -91,7 +91,7 @@ fn examples_are_valid_and_match_golden_messages() {
     assert_eq!(shown, golden.into_keys().collect(), "every golden message must be used as an example");
 }
 
-/// Returns true for members that the schema restricts more than the decoder does.
+/// Returns true for fields where the schema is stricter than the decoder.
 fn is_checked_only_by_schema(pointer: &str) -> bool {
     // Measurements are only displayed, so a value that is out of range does no harm.
     pointer.starts_with("/telem") || ["/conf", "/pct", "/temp_dc"].iter().any(|end| pointer.ends_with(end))

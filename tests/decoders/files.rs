@@ -1,4 +1,4 @@
-//! Tests the parsers for files written by people: controller configurations, and line files for simulated devices.
+//! Tests the parsers for hand-written files: controller configurations, and line files for simulated devices.
 
 use std::path::Path;
 

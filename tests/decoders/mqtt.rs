@@ -1,4 +1,4 @@
-//! Tests the decoders for MQTT payloads and topics, and the code with which a leader processes messages from devices.
+//! Tests the decoders for MQTT payloads and topics, and the leader's handling of device messages.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -38,7 +38,7 @@ fn report() -> Report {
     decode::<State>(state).expect("the state is valid").to_report().report
 }
 
-/// The rows of a kitchen after a few log entries, which add data to as many tables as possible.
+/// Kitchen rows produced by a few log entries, chosen to populate as many tables as possible.
 static KITCHEN: LazyLock<Vec<Row>> = LazyLock::new(|| {
     let mut commands =
         vec![Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() }];

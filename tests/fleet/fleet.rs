@@ -14,8 +14,8 @@ use tokio_util::sync::CancellationToken;
 use crate::link::Link;
 use crate::verdict::Verdict;
 
-/// Time limit for closing all orders after the last fault.
-const PATIENCE: Duration = Duration::from_secs(600);
+/// Timeout for closing all orders after the last fault.
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Options for a fleet.
 pub struct Plan {
@@ -61,7 +61,7 @@ pub struct Fleet {
     _dir: TempDir,
 }
 
-/// Returns the settings with which a kitchen connects to the backend.
+/// Returns a kitchen's backend connection settings.
 async fn backend_config(plan: &Plan, backend: &Backend, kitchen: &str, link: &Link) -> BackendConfig {
     if plan.polled {
         return BackendConfig::poll();
@@ -117,7 +117,7 @@ impl Fleet {
 
     /// Waits until every kitchen has reported its quotes. The backend assigns orders only to kitchens with quotes.
     async fn wait_for_quotes(&self) {
-        let limit = Instant::now() + PATIENCE;
+        let limit = Instant::now() + TIMEOUT;
         for kitchen in &self.kitchens {
             let quotes = async || {
                 let shown = self.backend.kitchen(&kitchen.name).await.unwrap_or_default();
@@ -130,7 +130,7 @@ impl Fleet {
         }
     }
 
-    /// Places orders from several clients at the same time. Each client retries until its order is accepted.
+    /// Places orders from concurrent clients. Each client retries until its order is accepted.
     pub async fn order(&mut self, orders: usize, clients: usize) {
         let first = self.placed.len();
         let new: Vec<Placed> = (first..first + orders).map(|n| self.nth(n)).collect();
@@ -153,16 +153,16 @@ impl Fleet {
     pub async fn order_locally(&mut self, kitchen: usize, id: &str) {
         let order = Placed { id: id.to_owned(), items: vec![self.menu[0].clone()] };
         self.kitchens[kitchen].client.place(&order).await.expect("the kitchen accepts local orders");
-        let limit = Instant::now() + PATIENCE;
+        let limit = Instant::now() + TIMEOUT;
         while self.kitchens[kitchen].client.status_of(id).await.is_none_or(|status| status != "READY") {
             assert!(Instant::now() < limit, "timed out waiting for the local order to be ready");
             self.run_for(Duration::from_millis(100)).await;
         }
     }
 
-    /// Waits until an order has been assigned a second time.
+    /// Waits until an order has been reassigned.
     pub async fn wait_until_order_moved(&mut self) {
-        let limit = Instant::now() + PATIENCE;
+        let limit = Instant::now() + TIMEOUT;
         loop {
             for order in &self.placed {
                 let shown = self.backend.order(&order.id).await.expect("the backend has every accepted order");
@@ -206,7 +206,7 @@ impl Fleet {
         }
     }
 
-    /// Lets the fleet run for the given time. Meanwhile, restarts killed processes.
+    /// Runs the fleet for `span`, restarting killed processes.
     pub async fn run_for(&mut self, span: Duration) {
         let until = Instant::now() + span;
         while Instant::now() < until {
@@ -227,7 +227,7 @@ impl Fleet {
 
     /// Waits until every order is closed.
     pub async fn wait_until_all_closed(&mut self) {
-        let limit = Instant::now() + PATIENCE;
+        let limit = Instant::now() + TIMEOUT;
         let mut open: Vec<String> = self.placed.iter().map(|o| o.id.clone()).collect();
         while !open.is_empty() {
             self.run_for(Duration::from_millis(200)).await;

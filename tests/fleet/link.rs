@@ -1,4 +1,4 @@
-//! A network link that can be cut. While it is cut, it holds back all data. After the repair, it forwards this data.
+//! A network link that can be cut. Data sent while it is cut is delivered after the repair.
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -31,7 +31,6 @@ impl Link {
         self.is_open.send_replace(false);
     }
 
-    /// Repairs the link.
     pub fn repair(&self) {
         self.is_open.send_replace(true);
     }

@@ -21,12 +21,12 @@ fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_orders_are_lost_after_killing_backend_and_leader() {
+async fn orders_survive_backend_and_leader_crashes() {
     run_with_kills(false).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_orders_are_lost_or_repeated_after_killing_polling_backend() {
+async fn polling_backend_crash_causes_no_loss_or_duplication() {
     run_with_kills(true).await;
 }
 
@@ -48,7 +48,7 @@ async fn run_with_kills(polled: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn waiting_orders_of_disconnected_kitchen_are_made_once_by_other_kitchen() {
+async fn pending_orders_fail_over_from_disconnected_kitchen_without_duplicates() {
     let _alone = ONE_FLEET.lock().await;
     let mut fleet = Fleet::open(Plan { short_leases: true, ..Plan::of(2) }).await;
     fleet.order(24, 8).await;

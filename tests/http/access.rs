@@ -132,7 +132,7 @@ async fn tokens_survive_loss_of_leader() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn forwarded_write_keeps_role_and_name_of_caller() {
+async fn forwarded_write_preserves_caller_role_and_name() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let follower = kitchen.follower().await;
     let (operator, viewer) =
@@ -217,7 +217,7 @@ async fn three_replicas_create_exactly_one_first_token() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn last_use_of_token_is_recorded_at_most_once_per_hour() {
+async fn token_usage_is_recorded_at_most_hourly() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let follower = kitchen.follower().await;
     let token = add(&kitchen, follower, "ann", Role::Viewer, None).await;
@@ -269,7 +269,7 @@ async fn default_rate_limit_allows_fast_polling() {
     let kitchen = Kitchen::with_access(1, Options { failures_per_min: 60, ..closed() }).await;
     let token = add(&kitchen, 1, "screens", Role::Viewer, None).await;
     let http = client();
-    // Send requests as fast as possible, which is faster than the page does.
+    // Send requests back to back, faster than the web page ever polls.
     for _ in 0..1_500 {
         let answer =
             http.get(kitchen.url(1, "/v1/devices?consistency=stale")).bearer_auth(&token).send().await.unwrap();
@@ -278,7 +278,7 @@ async fn default_rate_limit_allows_fast_polling() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cors_allows_page_served_by_another_replica_to_send_token() {
+async fn cors_allows_authorization_header_from_replica_origins() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let origin = kitchen.url(2, "");
     let asks = client().request(Method::OPTIONS, kitchen.url(1, "/v1/kitchen/drain")).header("origin", &origin);

@@ -1,4 +1,4 @@
-//! Tests the audit log: every attempt to change something must be recorded, reads must not be recorded, and no record may contain a secret.
+//! Tests the audit log: every attempted write must be recorded, reads must not be, and no record may contain a secret.
 
 use std::collections::BTreeMap;
 
@@ -60,7 +60,7 @@ pub async fn call_as(router: &Router, token: &str, method: &str, path: &str, bod
     serde_json::from_slice(&bytes).unwrap_or(Value::Null)
 }
 
-/// Returns the operation ID for each method and path, from the API's description.
+/// Returns the operation ID for each method and path, from the OpenAPI document.
 async fn operations(router: &Router) -> BTreeMap<(String, String), String> {
     let description = call(router, "GET", "/openapi.json", None).await;
     let mut operations = BTreeMap::new();
@@ -74,7 +74,7 @@ async fn operations(router: &Router) -> BTreeMap<(String, String), String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_attempted_changes_are_recorded() {
+async fn write_attempts_are_audited_but_reads_are_not() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let stop = CancellationToken::new();
     stop.cancel();

@@ -1,4 +1,4 @@
-//! Tests the API of three replicas: writes are forwarded to the leader, reads require a majority, and event streams can continue at another
+//! Tests the API of three replicas: writes are forwarded to the leader, reads require a majority, and event streams can resume on another
 //! replica.
 
 use reqwest::{Method, StatusCode};
@@ -24,7 +24,7 @@ async fn write_to_follower_is_visible_on_every_replica() {
         let again = ask(Method::PUT, kitchen.url(id, "/v1/orders/a"), Some(body.clone())).await;
         assert_eq!(again.expect(StatusCode::OK)["number"], placed["number"]);
     }
-    // The follower must pass on the leader's refusal unchanged.
+    // The follower must relay the leader's error unchanged.
     let other = json!({ "items": ["funghi"] });
     ask(Method::PUT, kitchen.url(follower, "/v1/orders/a"), Some(other)).await.problem(422, "idempotency-key-reused");
     ask(Method::DELETE, kitchen.url(follower, "/v1/orders/a"), None).await.expect(StatusCode::OK);
@@ -42,7 +42,7 @@ async fn forwarded_write_is_not_forwarded_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_and_event_streams_continue_after_loss_of_leader() {
+async fn writes_and_event_streams_survive_failover() {
     let mut kitchen = Kitchen::open(3).await;
     let leader = kitchen.leader().await;
     let follower = kitchen.follower().await;

@@ -99,7 +99,7 @@ async fn exit_code_distinguishes_refusal_from_unreachable_api() {
     let words = ["incidents", "decide", "7", "on-device", "--place", "robot1/0", "--reason", "I see it"];
     let refused = ctl(&api, &words).await.unwrap_err();
     assert!(matches!(&refused, Failure::Refused(r) if r.word == "unknown-incident"), "{refused}");
-    // No server is listening at this address. If there are other URLs, the client must try them next.
+    // Nothing listens on this address, so the client must fall back to any other URLs.
     let dead = dead_url();
     let unreachable = ctl(&dead, &["status"]).await.unwrap_err();
     assert_eq!(unreachable.exit_code(), 3);
@@ -108,7 +108,7 @@ async fn exit_code_distinguishes_refusal_from_unreachable_api() {
     assert!(ctl(&format!("{dead},{api}"), &["orders", "place", "--recipe", "margherita"]).await.is_ok());
 }
 
-/// Returns a URL at which no server is listening.
+/// Returns a URL that refuses connections.
 fn dead_url() -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     format!("http://{}", listener.local_addr().unwrap())

@@ -37,7 +37,7 @@ async fn openapi_document_matches_golden_file() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn routes_in_openapi_document_exist_and_refuse_other_methods() {
+async fn documented_routes_exist_and_reject_other_methods() {
     let kitchen = Kitchen::without_menu(1).await;
     let document = &description().document;
     let described: BTreeSet<(String, String)> = operations(document).into_iter().map(|(p, m, _)| (p, m)).collect();
@@ -45,7 +45,7 @@ async fn routes_in_openapi_document_exist_and_refuse_other_methods() {
     for path in document["paths"].as_object().unwrap().keys() {
         let asked = path.replace("{id}", "7.0.0");
         for method in [Method::GET, Method::PUT, Method::POST, Method::DELETE, Method::PATCH] {
-            // Send a poll, because an event stream would never end.
+            // Poll instead of streaming, because a stream would never end.
             let query = if path == "/v1/events" && method == Method::GET { "?wait=0" } else { "" };
             let is_described = described.contains(&(path.clone(), method.as_str().to_lowercase()));
             let answer = ask(method.clone(), kitchen.url(1, &format!("{asked}{query}")), Some(json!([]))).await;

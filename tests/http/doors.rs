@@ -19,7 +19,7 @@ use crate::support::{Kitchen, send, sources};
 pub const ADMIN: &str = "an-admins-token-of-the-configuration";
 
 pub fn closed() -> Options {
-    // These tests cause many failed attempts, which must not trigger the rate limit.
+    // These tests cause many authentication failures, which must not trigger the rate limit.
     Options { admin: Some(hash(ADMIN)), failures_per_min: 100_000, ..Options::default() }
 }
 
@@ -82,7 +82,7 @@ impl ClosedApi {
     }
 }
 
-/// Adds a token with the admin token from the configuration. Returns the new token.
+/// Creates and returns a token, authenticating with the configured admin token.
 pub async fn add(kitchen: &Kitchen, name: &str, role: &str) -> String {
     let request = crate::support::client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(ADMIN);
     let request = request.header("idempotency-key", name).json(&json!({ "name": name, "role": role }));
@@ -95,7 +95,7 @@ fn is_page(path: &str) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn access_rules_contain_exactly_the_existing_routes() {
+async fn access_rules_match_router() {
     let api = ClosedApi::open().await;
     let of_router: BTreeSet<_> = api.routes().await.into_iter().filter(|(method, _)| method != "HEAD").collect();
     let of_table: BTreeSet<_> = OPEN.iter().chain(&RULES).map(|(m, p, _)| ((*m).to_owned(), (*p).to_owned())).collect();
@@ -107,7 +107,7 @@ async fn access_rules_contain_exactly_the_existing_routes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_health_checks_and_page_are_accessible_without_token() {
+async fn only_health_checks_and_page_are_public() {
     let api = ClosedApi::open().await;
     let mut open = BTreeSet::new();
     for (method, path) in api.routes().await {

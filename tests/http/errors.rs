@@ -53,7 +53,7 @@ async fn ten_megabyte_body_is_refused_with_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn client_that_sends_whole_body_before_reading_receives_refusal() {
+async fn client_receives_error_after_uploading_oversized_body() {
     let kitchen = Kitchen::without_menu(1).await;
     let mut socket = TcpStream::connect(kitchen.url(1, "").trim_start_matches("http://")).await.unwrap();
     let head = format!("PUT /v1/orders/a HTTP/1.1\r\nhost: x\r\ncontent-length: {}\r\n\r\n", 10 << 20);
@@ -117,7 +117,7 @@ async fn client_with_incomplete_request_header_is_disconnected() {
 
     let mut slow = TcpStream::connect(address).await.unwrap();
     slow.write_all(b"GET /livez HTTP/1.1\r\nhost: x\r\n").await.unwrap();
-    // The slow client occupies the only connection until the time limit for the header has passed.
+    // The slow client occupies the only connection until the header timeout expires.
     let answer = send(client().get(format!("http://{address}/livez"))).await;
     assert_eq!((answer.status, answer.text.as_str()), (StatusCode::OK, "ok\n"));
     let mut rest = vec![];

@@ -1,4 +1,4 @@
-//! Tests event streams and polls. Clients must be able to continue after the last entry that they received.
+//! Tests event streams and long polling. Clients must be able to resume after the last entry they received.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ impl Stream {
         }
     }
 
-    /// Returns all messages up to the one that reports the acceptance of the given order.
+    /// Reads and returns messages until `order` is accepted.
     pub async fn until_accepted(&mut self, order: &str) -> Vec<(u64, Value)> {
         let mut all = vec![];
         loop {

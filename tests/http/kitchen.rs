@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::support::Kitchen;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn status_of_kitchen_without_devices_lists_missing_stages() {
+async fn empty_kitchen_reports_missing_stages() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("a").await;
     let shown = kitchen.get("/v1/kitchen").await;
@@ -47,7 +47,7 @@ async fn zones_can_be_held_and_resumed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn recipes_and_settings_are_replaced_as_a_whole() {
+async fn put_fully_replaces_recipes_and_settings() {
     let kitchen = Kitchen::open(1).await;
     let mut recipe = kitchen.get("/v1/recipes/margherita").await.expect(StatusCode::OK);
     assert_eq!(recipe["version"], 1);

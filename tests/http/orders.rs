@@ -15,7 +15,7 @@ use tower::ServiceExt;
 use crate::support::{Kitchen, ask, client, send, sources};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn repeated_order_request_creates_only_one_order() {
+async fn placing_order_is_idempotent() {
     let kitchen = Kitchen::open(1).await;
     let body = json!({ "items": ["margherita", "funghi"], "priority": 3, "promise_ms": 600_000 });
     let first = kitchen.put("/v1/orders/table-7", body.clone()).await;
@@ -51,7 +51,7 @@ async fn reused_order_id_with_different_content_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn posted_order_requires_idempotency_key_and_uses_it_as_id() {
+async fn post_uses_required_idempotency_key_as_order_id() {
     let kitchen = Kitchen::open(1).await;
     let url = format!("{}/v1/orders", kitchen.members[&1].api);
     let post = || client().post(&url).json(&json!({ "items": ["diavola"] }));
@@ -74,7 +74,7 @@ async fn cancelled_order_is_archived_with_pizzas_and_history() {
     assert!(cancelled["ended_at"].is_string() && cancelled["took_ms"].as_i64().unwrap() >= 0, "{cancelled}");
     assert!(cancelled["promised_in_ms"].is_null(), "{cancelled}");
 
-    // A cancellation can be repeated. DELETE has the same effect.
+    // Cancellation is idempotent, and DELETE is equivalent.
     let again = ask(Method::DELETE, kitchen.url(1, "/v1/orders/a"), None).await.expect(StatusCode::OK);
     assert_eq!(again["number"], order["number"]);
     let history = kitchen.get("/v1/orders/a/history").await.expect(StatusCode::OK);
@@ -125,7 +125,7 @@ async fn paging_in_either_direction_returns_every_order_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn order_is_found_while_it_is_being_archived() {
+async fn order_stays_readable_during_archiving() {
     let kitchen = Kitchen::open(1).await;
     let node = kitchen.members[&1].node.clone();
     let router = Api::router(sources(&node, &CancellationToken::new()));

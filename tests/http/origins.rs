@@ -31,7 +31,7 @@ async fn page_served_by_another_replica_can_read_and_post() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn page_from_foreign_origin_cannot_read_or_change_anything() {
+async fn foreign_origin_cannot_read_or_write() {
     let kitchen = Kitchen::without_menu(1).await;
     for origin in ["http://elsewhere.example", "null", "https://127.0.0.1", "file://"] {
         let from = |request: reqwest::RequestBuilder| send(request.header("origin", origin));

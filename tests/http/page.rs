@@ -25,7 +25,7 @@ async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn page_is_small_and_loads_nothing_from_other_servers() {
+async fn page_is_small_and_self_contained() {
     let kitchen = Kitchen::without_menu(1).await;
     let files = files(&kitchen).await;
     assert!(files.iter().map(|(_, file)| file.text.len()).sum::<usize>() < BYTES_MAX);
@@ -51,7 +51,7 @@ async fn page_is_small_and_loads_nothing_from_other_servers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn unchanged_file_is_not_sent_again() {
+async fn unchanged_file_returns_not_modified() {
     let kitchen = Kitchen::without_menu(1).await;
     for (path, file) in files(&kitchen).await {
         assert_eq!(file.header("cache-control"), "no-cache");

@@ -34,7 +34,7 @@ async fn waiting_pizza_has_explanation() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn new_kitchen_without_devices_has_no_promises_and_no_rate() {
+async fn empty_kitchen_reports_no_promises_or_throughput() {
     let kitchen = Kitchen::open(1).await;
     let counts = kitchen.get("/v1/statistics").await.expect(StatusCode::OK);
     assert_eq!(counts["promises"], json!({ "kept": 0, "broken": 0 }));

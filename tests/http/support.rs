@@ -1,4 +1,4 @@
-//! Runs the replicas of a kitchen and their APIs in the test's process, and provides a client that checks every response.
+//! Runs the replicas of a kitchen and their APIs in the test process, and provides a client that checks every response.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -166,7 +166,7 @@ async fn start(options: Options, peer: TcpListener, api: TcpListener, access: ac
     Member { node, api: url, stop, tasks }
 }
 
-/// Returns a channel for transfer requests, and carries them out. Normally, the node in charge does this.
+/// Returns a channel that serves leadership transfer requests, standing in for the node in charge.
 fn transfer_on_request(node: &RaftNode) -> mpsc::Sender<leader::HandOverRequest> {
     let (wish, mut wishes) = mpsc::channel::<leader::HandOverRequest>(4);
     let node = node.clone();
@@ -235,7 +235,7 @@ pub async fn ask(method: Method, url: String, body: Option<Value>) -> Answer {
     send(request).await
 }
 
-/// Sends a request, and checks that the response matches the API's description.
+/// Sends a request, and checks that the response matches the OpenAPI document.
 pub async fn send(request: reqwest::RequestBuilder) -> Answer {
     let (client, request) = request.build_split();
     let request = request.unwrap();
@@ -248,7 +248,7 @@ pub async fn send(request: reqwest::RequestBuilder) -> Answer {
     answer
 }
 
-/// Calls `condition` repeatedly until it returns a value. Panics after 30 s; `what` completes the message "timed out waiting for …".
+/// Polls `condition` until it returns a value. Panics after 30 s; `what` completes the message "timed out waiting for …".
 pub async fn wait_for<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + Duration::from_secs(30);
     loop {

@@ -22,7 +22,7 @@ const HOUR_MS: i64 = 3_600_000;
 /// How long the machine sleeps. This is longer than any lease between the replicas, but short enough for the devices to tolerate.
 const SLEEP: Duration = Duration::from_secs(3);
 
-/// A process that is killed when the value is dropped.
+/// A process that is killed on drop.
 struct Process(Child);
 
 impl Drop for Process {

@@ -229,7 +229,7 @@ fn damaged_snapshot_is_discarded_and_replica_continues() {
 /// The replica reads some table files during startup (the kitchen's rows), and others later (log and archive). In both cases, it must stop if a
 /// file is damaged, and must never return wrong data.
 #[test]
-fn flipped_bit_in_table_file_never_causes_wrong_data() {
+fn bit_flip_in_table_file_never_yields_corrupt_data() {
     let mut test = Damaged::new();
     let names: Vec<PathBuf> = files(&test.dir.join("db"), ".sst")
         .iter()
@@ -268,12 +268,12 @@ fn outdated_data_directory_or_database_is_refused() {
     test.kitchen.node(victim).kill();
     let newer = test.kitchen.dir().join("newer");
     copy_dir(&test.dir, &newer);
-    // Only the database is outdated. The identity file next to it shows this.
+    // Only the database is stale, which the identity file reveals.
     fs::remove_dir_all(test.dir.join("db")).expect("the database can be removed");
     copy_dir(&test.copy.join("db"), &test.dir.join("db"));
     let error = test.kitchen.node(victim).refusal();
     assert!(error.contains("old copy") && error.contains(NEXT_STEP), "{error}");
-    // The whole directory is outdated. The other replicas have more recent entries, and report this.
+    // The whole directory is stale. The other replicas detect this because they have newer entries.
     test.restore();
     let error = test.kitchen.node(victim).refusal();
     assert!(error.contains("old copy") && error.contains(NEXT_STEP), "{error}");

@@ -12,11 +12,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct KeptFile {
     /// Inode number, which is also the name of the file in the vault.
     pub ino: u64,
-    /// Number of bytes that are certainly on disk.
+    /// Number of bytes guaranteed to be on disk.
     pub synced: u64,
 }
 
-/// A name change that is not durable, because its directory has not been synced since then.
+/// A name change that is not durable until its directory is synced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Change {
     Made { path: String, ino: u64 },
@@ -123,7 +123,7 @@ impl Disk {
         self.pending.len()
     }
 
-    /// Returns the disk after a power cut if the first `kept` pending name changes reached it.
+    /// Returns the disk state after a power cut that preserves only the first `kept` pending name changes.
     pub fn after_cut(mut self, kept: usize) -> Self {
         let pending = std::mem::take(&mut self.pending);
         pending.into_iter().take(kept).for_each(|change| self.apply(change));

@@ -9,7 +9,7 @@ use brigade::protocol::{DeviceId, Epoch, Heartbeat, Leaf, Lease, Topic, decode};
 use tokio::runtime::Runtime;
 
 /// Pause before reconnecting to a broker.
-const AGAIN: Duration = Duration::from_millis(50);
+const RECONNECT_DELAY: Duration = Duration::from_millis(50);
 
 /// Identifies a heartbeat: device, boot ID and sequence number.
 type Beat = (DeviceId, u64, u64);
@@ -39,7 +39,7 @@ impl Recorded {
     }
 }
 
-/// Records messages until the value is dropped.
+/// Records messages until dropped.
 pub struct MessageRecorder {
     recorded: Arc<Mutex<Recorded>>,
     _runtime: Runtime,
@@ -71,7 +71,7 @@ async fn listen(url: String, kitchen: String, recorded: Arc<Mutex<Recorded>>) {
                 note(&message, &recorded);
             }
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
 

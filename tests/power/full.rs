@@ -1,5 +1,5 @@
-//! Tests replicas whose disks fill up. They must first report a warning, then stop, and be able to continue as soon as there is free space
-//! again. The disk is a small tmpfs. Mounting it requires root.
+//! Tests replicas whose disks fill up. They must warn, then stop, and recover once space is freed. The disk is a small tmpfs, which
+//! requires root to mount.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -13,7 +13,7 @@ use super::site::{Kitchen, wait_for};
 const DISK_MB: u64 = 48;
 const CONFIG: &str = "[storage]\nfree_min_mb = 16\n";
 
-/// A small disk that is unmounted when the value is dropped.
+/// A small disk that is unmounted on drop.
 struct SmallDisk(PathBuf);
 
 impl SmallDisk {
@@ -123,7 +123,7 @@ fn leader_with_nearly_full_disk_hands_over_leadership() {
     assert!(kitchen.node(1).ended().is_none());
 }
 
-/// The kitchen has only one node, so there is no other node to which it could hand over leadership.
+/// Uses a single node, so that leadership can't be transferred.
 #[test]
 fn kitchen_low_on_disk_space_refuses_only_new_orders() {
     let Some((kitchen, disk)) = open_single_node() else { return };

@@ -1,7 +1,7 @@
 //! Simulates the effect of a power cut on a directory: replaces it with the content that would have survived.
 //!
-//! What happens to unsynced data is derived from the seed: it is lost, partly lost, partly replaced with zeros, or complete. Before the first
-//! cut, `SimulatedDisk::new` records the directory's current files as durable. Each cut does the same with the files that survive.
+//! The seed determines whether unsynced data is lost, truncated, partly zeroed or intact. `SimulatedDisk::new` marks the directory's
+//! initial files as durable, and each cut does the same for the surviving files.
 
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -13,18 +13,18 @@ use rand::rngs::StdRng;
 
 use super::disk::Disk;
 
-/// What happens to data that was written, but not synced.
+/// Effect of a power cut on unsynced data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tail {
-    /// It is lost in every file.
+    /// All unsynced data is lost.
     Gone,
-    /// From some point on, it is replaced with zeros, as if the file's new size had reached the disk, but not its content.
+    /// Unsynced data is zeroed from some offset, as if the file's new size had reached the disk but its content had not.
     Zeros,
-    /// It differs between files: lost, partly lost, partly replaced with zeros, or complete.
+    /// Chosen per file: lost, truncated, partly zeroed or intact.
     Any,
 }
 
-/// What has been lost in power cuts.
+/// Total data lost in power cuts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lost {
     /// Number of lost bytes.
@@ -43,7 +43,7 @@ impl std::ops::AddAssign for Lost {
     }
 }
 
-/// A directory for which power cuts can be simulated.
+/// A directory that supports simulated power cuts.
 #[derive(Clone, Debug)]
 pub struct SimulatedDisk {
     root: PathBuf,

@@ -1,4 +1,4 @@
-//! Runs clients that continuously place orders and record the acknowledged ones, and checks that no replica has lost any of these.
+//! Places orders continuously, records the acknowledged ones, and checks that no replica loses any.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -34,11 +34,11 @@ pub struct Load {
     clients: Vec<JoinHandle<()>>,
 }
 
-/// Number of the next order. It ensures that order IDs are unique in this process.
+/// Counter that keeps order IDs unique within this process.
 static NUMBER: AtomicU64 = AtomicU64::new(0);
 
 impl Load {
-    /// Starts the given number of clients. Each of them sends its requests to the nodes in turn.
+    /// Starts `clients` clients, each sending requests to the nodes round-robin.
     pub fn start(kitchen: &Kitchen, ledger: &Ledger, clients: usize) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let urls: Vec<String> = kitchen.nodes.keys().map(|id| kitchen.url(*id, "/v1/orders")).collect();

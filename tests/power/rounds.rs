@@ -16,7 +16,7 @@ use super::site::{Kitchen, wait_for};
 /// Frequent snapshots and a short log, so that power cuts also interrupt snapshots and purges.
 const CONFIG: &str = "[raft]\nsnapshot_every = 400\nlog_keep = 100\n";
 
-/// A kitchen for which power cuts can be simulated.
+/// A kitchen that supports simulated power cuts.
 pub struct PowerTest {
     pub kitchen: Kitchen,
     pub ledger: Ledger,

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-/// A compiled library. Its file is deleted when the value is dropped.
+/// A compiled library. Its file is deleted on drop.
 pub struct Shim {
     library: PathBuf,
     _dir: TempDir,

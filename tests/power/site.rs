@@ -1,5 +1,5 @@
 //! Runs a kitchen with several controller processes, each with its own data directory, and provides a client for their APIs. The processes are
-//! killed when the value is dropped, even if a test fails.
+//! killed on drop, even if a test fails.
 
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -12,11 +12,11 @@ use crate::releases;
 
 /// Orders that were ready when the data directory was archived.
 const READY: [&str; 3] = ["table-1", "table-2", "table-3"];
-/// Orders that had not been started at that time.
+/// Orders that had not been started when the data directory was archived.
 const OPEN: [&str; 2] = ["table-4", "table-5"];
 
 #[test]
-fn data_directory_of_every_release_can_be_used() {
+fn controller_opens_data_directories_from_all_releases() {
     for release in releases() {
         let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let data = dir.path().join("data");

@@ -9,7 +9,7 @@ use brigade::kitchen::{Entry, Kitchen};
 use flate2::read::GzDecoder;
 use sha2::{Digest, Sha256};
 
-/// Returns the entries in a log file. The file contains the length of each entry (four bytes, little endian), followed by the entry itself.
+/// Returns the entries in a log file. Each entry has a four-byte little-endian length prefix.
 fn entries(path: &Path) -> Vec<Vec<u8>> {
     let mut bytes = Vec::new();
     let file = File::open(path).expect("the log exists");
@@ -84,7 +84,7 @@ fn replaying_logs_of_every_release_yields_recorded_states() {
 }
 
 #[test]
-fn state_of_every_release_can_be_loaded_from_rows() {
+fn state_from_every_release_reloads_from_rows() {
     for (log, _) in super::releases().iter().flat_map(|release| logs(release)) {
         let (mut kitchen, mut archive) = (Kitchen::default(), InMemory::default());
         for (n, bytes) in entries(&log).iter().enumerate() {

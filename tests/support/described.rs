@@ -13,7 +13,6 @@ pub struct Description {
     validators: BTreeMap<String, Validator>,
 }
 
-/// A response that a test has received.
 pub struct Got<'a> {
     pub status: u16,
     pub headers: &'a reqwest::header::HeaderMap,
@@ -98,7 +97,7 @@ fn schemas(document: &Value) -> BTreeMap<String, String> {
     found
 }
 
-/// Returns the target of a reference. Returns any other value unchanged.
+/// Resolves a `$ref`. Returns any other value unchanged.
 pub fn resolved<'a>(document: &'a Value, thing: &'a Value) -> &'a Value {
     thing["$ref"].as_str().map_or(thing, |at| document.pointer(&at[1..]).unwrap())
 }
@@ -160,7 +159,7 @@ pub fn check_document(document: &Value) {
     }
 }
 
-/// Asserts that every reference has a target.
+/// Asserts that every `$ref` resolves.
 fn check_references(document: &Value, part: &Value) {
     match part {
         Value::Object(members) => {

@@ -126,8 +126,7 @@ fn replace_number(bytes: &mut Vec<u8>, at: Index, number: &str) {
     bytes.splice(from..to, number.bytes());
 }
 
-/// Checks the rules that apply to every decoder: it must not panic, and must return either a clear error or a value. Encoding the value and
-/// decoding it again must yield the same value.
+/// Checks the invariants of every decoder: it must not panic, and must return either a clear error or a value that round-trips.
 pub fn survives<T, E: Display>(
     bytes: &[u8],
     decode: impl Fn(&[u8]) -> Result<T, E>,

@@ -1,11 +1,11 @@
-//! Waits for other processes, with a common time limit.
+//! Waits for other processes, with a shared timeout.
 
 use std::time::{Duration, Instant};
 
-/// Time limit for `wait_for`. It is long, because the machine may be busy with other tests.
+/// Timeout for `wait_for`. It is generous because the machine may be busy with other tests.
 pub const PATIENCE: Duration = Duration::from_secs(90);
 
-/// Calls `ask` repeatedly until it returns a value. Panics after `PATIENCE`; `what` completes the message "timed out waiting for …".
+/// Polls `ask` until it returns a value. Panics after `PATIENCE`; `what` completes the message "timed out waiting for …".
 #[track_caller]
 pub fn wait_for<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
     let limit = Instant::now() + PATIENCE;

@@ -32,7 +32,7 @@ pub fn free_address() -> String {
     Claim::for_good().expect("loopback has free ports").to_string()
 }
 
-/// The output and exit status of a process that has ended.
+/// The output and exit status of a finished process.
 pub struct Ended {
     pub status: ExitStatus,
     pub stdout: String,
@@ -45,7 +45,7 @@ impl Ended {
     }
 }
 
-/// Runs a command, and waits until it has exited. Kills it and panics if it takes too long.
+/// Runs a command to completion. Kills it and panics on timeout.
 pub fn run(mut command: Command) -> Ended {
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program was built");
     let until = Instant::now() + PATIENCE;
@@ -61,7 +61,7 @@ pub fn run(mut command: Command) -> Ended {
     Ended { status: output.status, stdout: text(output.stdout), stderr: text(output.stderr) }
 }
 
-/// A process that is killed when the value is dropped.
+/// A process that is killed on drop.
 pub struct Process(Child);
 
 impl Process {

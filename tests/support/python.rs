@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// A robot process that is killed when the value is dropped.
+/// A robot process that is killed on drop.
 pub struct Robot(Child);
 
 impl Drop for Robot {

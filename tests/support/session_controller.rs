@@ -1,5 +1,5 @@
-//! A controller for tests. It responds to heartbeats with leases. Apart from that, it sends only the messages that a test asks for. It stores
-//! the latest messages from each device.
+//! A scripted controller for tests. It responds to heartbeats with leases and stores each device's latest messages, but sends nothing else
+//! unless the test asks.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -9,9 +9,9 @@ use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 use brigade_net::clock;
 use brigade_protocol::*;
 
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Number for the next client ID. The IDs must be unique, because two clients with the same ID disconnect each other.
+/// Counter for unique client IDs. Two clients with the same ID would disconnect each other.
 static NEXT: AtomicU32 = AtomicU32::new(0);
 
 /// A connected controller, and the messages that it has received.
@@ -48,7 +48,7 @@ impl Controller {
     }
 
     async fn event(&mut self) -> Event {
-        let event = tokio::time::timeout(PATIENCE, self.client.events.next()).await;
+        let event = tokio::time::timeout(TIMEOUT, self.client.events.next()).await;
         event.expect("an event arrives within the time limit").expect("the connection is open")
     }
 

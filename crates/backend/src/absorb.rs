@@ -1,7 +1,7 @@
 //! Stores a kitchen's request in one transaction, which first increments the kitchen's exchange counter (`beat`).
 //!
 //! Outcomes are processed in order and without gaps; those already processed are skipped. An outcome takes effect only if the order is
-//! assigned to this kitchen under the given assignment number. Otherwise, the outcome is logged, and the answer revokes the order.
+//! assigned to this kitchen under the given assignment number. Otherwise, the outcome is logged, and the response revokes the order.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use brigade_protocol::exchange::{ExchangeRequest, Held, News, Outcome, Progress}
 use super::order::{Input, Verdict, Why};
 use super::store::{self, Change, Connection, Error, KitchenRow};
 
-/// Maximum number of attempts to apply an outcome while other writers are changing the same order.
+/// Maximum number of attempts to apply an outcome when writes to the order conflict.
 const TRIES_MAX: usize = 16;
 
 /// Result of storing a request.

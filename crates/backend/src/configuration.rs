@@ -22,7 +22,7 @@ pub struct Document {
     pub settings: BTreeMap<String, Value>,
 }
 
-/// Returns the configuration for one kitchen: the document for all kitchens, overridden by the kitchen's own document.
+/// Returns a kitchen's effective configuration: the global document merged with the kitchen's overrides.
 pub fn effective(all: StoredConfiguration, own: StoredConfiguration) -> Configuration {
     let version = all.version.max(own.version);
     let (mut recipes, mut settings) = (all.document.recipes, all.document.settings);
@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn setting_for_one_kitchen_overrides_global_setting() {
+    fn per_kitchen_setting_overrides_global_setting() {
         let document = |value: u64| Document {
             recipes: BTreeMap::new(),
             settings: [("lease_ms".to_owned(), Value::from(value))].into(),

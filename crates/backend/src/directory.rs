@@ -49,7 +49,7 @@ pub struct Now {
 }
 
 impl Directory {
-    /// Records the exchange counters, removes kitchens that no longer exist, and returns the kitchens whose rows must be read again.
+    /// Records the exchange counters, removes kitchens that no longer exist, and returns the kitchens whose rows are stale.
     pub fn record_beats(&mut self, beats: &[Beat], now: Now) -> Vec<Id> {
         let all: BTreeSet<&Id> = beats.iter().map(|b| &b.id).collect();
         self.watch.keep_only(|id| all.contains(id));

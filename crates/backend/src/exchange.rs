@@ -1,5 +1,5 @@
-//! Performs the exchange with a kitchen: stores the kitchen's request, waits for instructions, and returns the answer. Pull and poll mode
-//! share this code.
+//! Performs the exchange with a kitchen: stores the kitchen's request, waits for instructions, and returns the response. Pull and poll
+//! mode share this code.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -41,7 +41,7 @@ pub enum ExchangeError {
 /// Whether an exchange may wait until there are instructions for the kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Waiting {
-    /// Answer immediately.
+    /// Respond immediately.
     No,
     /// Wait up to this many milliseconds, but never longer than `Options::wait_ms_max`.
     UpTo(Millis),
@@ -54,7 +54,7 @@ pub(super) struct SentInstructions {
     at_ms: Millis,
 }
 
-/// The instructions in an answer.
+/// The instructions in a response.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Content {
     assigned: BTreeSet<Held>,
@@ -64,7 +64,7 @@ struct Content {
 }
 
 impl Backend {
-    /// Performs one exchange: stores the request and returns the answer.
+    /// Performs one exchange: stores the request and returns the response.
     pub async fn exchange(
         &self,
         kitchen: &Id,
@@ -74,7 +74,7 @@ impl Backend {
         check(request).map_err(ExchangeError::Invalid)?;
         let mut signal = self.signals().subscribe_to_kitchen(kitchen);
         let absorbed = self.absorb(kitchen, request).await?;
-        // If there are outcomes or log lines to acknowledge, answer immediately.
+        // If there are outcomes or log lines to acknowledge, respond immediately.
         let has_reports = !request.outcomes.is_empty() || !request.logs.is_empty();
         let wait_ms = match waiting {
             Waiting::UpTo(wait_ms) if !has_reports => wait_ms.min(self.options().wait_ms_max()),
@@ -124,7 +124,7 @@ impl Backend {
         Ok(absorbed)
     }
 
-    /// Builds the answer from the current state of the database.
+    /// Builds the response from the current state of the database.
     async fn build_answer(
         &self,
         kitchen: &Id,

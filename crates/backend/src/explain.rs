@@ -29,7 +29,7 @@ pub struct Numbers {
     pub ready_ms: Millis,
     /// Travel time to the client.
     pub travel_ms: Millis,
-    /// Time that the kitchen needs for its recently assigned pizzas.
+    /// Time the kitchen needs to make its recently assigned pizzas.
     pub share_ms: Millis,
 }
 
@@ -37,7 +37,7 @@ pub struct Numbers {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Other {
     pub kitchen: Id,
-    /// Why it was not chosen.
+    /// Why the kitchen was not chosen.
     pub why_not: String,
 }
 

@@ -24,7 +24,7 @@ use super::store::{self, Error, OrderRow};
 const ROUND: Duration = Duration::from_millis(1_000);
 /// Maximum number of waiting orders handled in one round.
 const WAITING_MAX: u32 = 500;
-/// Time before an order can be assigned again to the kitchen that returned it, in milliseconds.
+/// Backoff before an order can be reassigned to the kitchen that returned it, in milliseconds.
 const REOFFER_MS: u64 = 30_000;
 /// Interval at which old data is deleted.
 const PRUNE: Duration = Duration::from_secs(60);
@@ -145,7 +145,8 @@ impl Backend {
         (row.placed_wall + row.body.promise_ms).saturating_sub(self.now().wall)
     }
 
-    /// Applies the policy for started orders in unreachable kitchens: they wait for a person's decision, or fail after `started_fail_ms`.
+    /// Applies the policy for started orders in unreachable kitchens: they wait for an operator's decision, or fail after
+    /// `started_fail_ms`.
     async fn apply_policy(&self) -> Result<(), Error> {
         match self.options().started_policy {
             StartedPolicy::Wait => return Ok(()),

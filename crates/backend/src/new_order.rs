@@ -21,7 +21,7 @@ pub struct NewOrder {
     #[serde(default)]
     #[schema(minimum = -128, maximum = 127)]
     pub priority: i8,
-    /// Time until the order must reach the client, in milliseconds: 1 s to 24 h.
+    /// Delivery deadline, in milliseconds from now: 1 s to 24 h.
     #[serde(default = "half_an_hour")]
     #[schema(value_type = u64, minimum = 1_000, maximum = 86_400_000)]
     pub promise_ms: Millis,

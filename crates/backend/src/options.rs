@@ -1,7 +1,7 @@
 //! The backend's configuration. Command-line options override environment variables (`BRIGADE_BACKEND_LEASE_MS=60000`), which override the
 //! TOML file.
 //!
-//! docs/orders/backend.md explains every key.
+//! See docs/orders/backend.md for all keys.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -31,15 +31,15 @@ pub struct Options {
     pub lease_ms: Millis,
     /// Safety margin between the end of a lease and the reassignment of the orders: 1 s to 10 min.
     pub margin_ms: Millis,
-    /// Time without contact after which a kitchen gets no new orders: 2 s to 10 min.
+    /// A kitchen that is silent for this long gets no new orders: 2 s to 10 min.
     pub unreachable_ms: Millis,
-    /// Maximum expected delay beyond the promised time. New orders that would be later are rejected.
+    /// New orders are rejected if they are expected to miss the promised time by more than this.
     pub late_ms_max: Millis,
     /// Travel time to a client, per kilometre of straight-line distance.
     pub travel_ms_per_km: Millis,
     /// Policy for started orders in unreachable kitchens.
     pub started_policy: StartedPolicy,
-    /// Time without contact after which these orders fail, if `started_policy` is `fail`.
+    /// If `started_policy` is `fail`, started orders fail once their kitchen has been silent for this long.
     pub started_fail_ms: Millis,
     /// How long log lines are kept, in hours.
     pub logs_keep_hours: u64,
@@ -53,7 +53,7 @@ pub struct Options {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum StartedPolicy {
-    /// Wait for a person's decision.
+    /// Wait for an operator's decision.
     #[default]
     Wait,
     /// Fail the order after `started_fail_ms`.
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn error_message_for_invalid_option_contains_its_key() {
+    fn validation_error_names_invalid_key() {
         let options = Options { lease_ms: 1, database: "mysql://x".to_owned(), ..Options::default() };
         let faults = options.faults();
         assert!(faults[0].contains("lease_ms is 1") && faults[1].contains("database"), "{faults:?}");

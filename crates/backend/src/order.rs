@@ -19,7 +19,7 @@ pub use state::State;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Standing {
     pub state: State,
-    /// Kitchen that has the order or finished it. None if the order is waiting, or if the backend cancelled it or gave it up.
+    /// Kitchen that is handling the order, or that completed it. None if the order is waiting, or if the backend cancelled or abandoned it.
     pub kitchen: Option<Id>,
     /// Number of times that the order has been assigned to a kitchen. It also identifies the current assignment.
     pub assignment: u64,
@@ -43,16 +43,16 @@ pub enum Input {
     News(Id, u64, Progress),
     /// The client cancels the order.
     Cancel,
-    /// Give up a started order because its kitchen is unreachable. A person or the policy has decided this.
+    /// Abandon a started order whose kitchen is unreachable. Triggered by an operator or by `started_policy`.
     Fail,
 }
 
 /// Result of an input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The order changes to this standing.
+    /// The order changes. Contains the new `Standing`.
     Change(Standing),
-    /// The order stays as it is, for this reason.
+    /// The order does not change. Contains the reason.
     Unchanged(Why),
 }
 
@@ -61,7 +61,7 @@ pub enum Verdict {
 pub enum Why {
     /// The order is already in the requested state.
     SameState,
-    /// The order has already passed that state.
+    /// The order is already past the reported state.
     Outdated,
     /// The order is not assigned to this kitchen, or has a different assignment number. The exchange revokes it.
     NotAssigned,
@@ -71,7 +71,7 @@ pub enum Why {
     NotWaiting,
     /// The order has been started, or is about to be. Only its kitchen can return it.
     Started,
-    /// The order has not been started, so there is nothing to give up.
+    /// The order has not been started, so it can't be abandoned.
     NotStarted,
 }
 
@@ -91,7 +91,7 @@ impl Why {
 }
 
 impl Standing {
-    /// Returns the standing of a new order: assigned, or waiting if `kitchen` is None.
+    /// Returns the initial `Standing` of a new order: assigned, or waiting if `kitchen` is None.
     pub fn new(kitchen: Option<Id>) -> Self {
         let state = if kitchen.is_some() { State::Assigned } else { State::Waiting };
         Self { state, assignment: u64::from(kitchen.is_some()), kitchen, cancel_requested: false }

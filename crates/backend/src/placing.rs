@@ -9,7 +9,7 @@ use super::order::{Input, Standing, Verdict, Why};
 use super::routing::{Choice, NoKitchen, Wanted, choose_kitchen};
 use super::store::{self, Change, Connection, Error, OrderRow};
 
-/// Maximum number of attempts to change an order while other writers are changing it.
+/// Maximum number of attempts to update an order when writes conflict.
 const TRIES_MAX: usize = 16;
 
 /// Why an order was rejected. Rejected orders are not stored.
@@ -24,7 +24,7 @@ pub enum PlaceError {
     /// No kitchen can currently take the order.
     #[error("no kitchen can make this order at the moment: try again later")]
     NoKitchen(Vec<Other>),
-    /// Every kitchen would be too late.
+    /// No kitchen can deliver the order in time.
     #[error("every kitchen would be too late: the order could arrive in {} s at the earliest. Allow more time, or try again later", earliest_ms / 1_000)]
     TooLate {
         /// Earliest possible arrival at the client, in milliseconds from now.
@@ -49,7 +49,7 @@ pub enum CancelError {
     Store(#[from] Error),
 }
 
-/// Texts for the order's history, written together with the new standing.
+/// Details to record in the order's history along with a change.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Note {
     pub what: String,
@@ -58,7 +58,7 @@ pub(super) struct Note {
 }
 
 impl Backend {
-    /// Places an order. Returns true if the order is new, and false if the same request was repeated, which changes nothing.
+    /// Places an order idempotently. Returns the row, and whether this call created it.
     pub async fn place(&self, id: Id, body: NewOrder, client: &str) -> Result<(OrderRow, bool), PlaceError> {
         if let Some(row) = self.store().order(&id).await? {
             return same(row, &body);
@@ -145,7 +145,7 @@ impl Backend {
         }
     }
 
-    /// Gives up a started order whose kitchen is unreachable.
+    /// Abandons a started order whose kitchen is unreachable.
     pub(super) async fn fail(&self, order: &Id, reason: &str) -> Result<Option<(OrderRow, Verdict)>, Error> {
         let note = Note { what: format!("given up: {reason}"), reason: Some(reason.to_owned()), why: None };
         self.change(order, None, Input::Fail, note).await
@@ -189,7 +189,7 @@ async fn decide_in(
     if let Some((kitchen, beat)) = expected
         && !store::lock_at_beat(connection, &kitchen, beat).await?
     {
-        // The kitchen has made contact since, so its lease has not expired.
+        // The kitchen has made contact in the meantime, so its lease has not expired.
         let row = store::order_in(connection, &id).await?;
         return Ok(row.map(|row| (row.clone(), row, Verdict::Unchanged(Why::NotAssigned))));
     }
@@ -208,7 +208,7 @@ async fn decide_in(
     Err(Error::Contention)
 }
 
-/// Returns the row after a change.
+/// Applies `change` and returns the updated row.
 pub(super) fn changed(row: OrderRow, change: Change, wall: u64) -> OrderRow {
     OrderRow {
         standing: change.standing,

@@ -2,7 +2,7 @@
 //!
 //! Each kitchen is polled by one backend instance, which holds a claim and renews it every second. If a claim has not been renewed for
 //! `STALE_MS`, measured by the monotonic clock of another instance, that instance takes it over. If two instances polled the same kitchen,
-//! this would be wasteful but harmless: the kitchen's row serializes exchanges, and kitchens ignore repeated answers.
+//! this would be wasteful but harmless: the kitchen's row serializes exchanges, and kitchens ignore duplicate responses.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,9 +23,9 @@ use super::watch::Watch;
 
 /// Interval at which claims are renewed.
 const RENEW: Duration = Duration::from_secs(1);
-/// Time without a renewal after which another instance may take over the claim, in milliseconds.
+/// Another instance may take over a claim that has not been renewed for this long, in milliseconds.
 const STALE_MS: Millis = 5_000;
-/// Shortest and longest delay before retrying a kitchen that does not respond, in milliseconds.
+/// Minimum and maximum backoff for an unresponsive kitchen, in milliseconds.
 const RETRY_MS: (u64, u64) = (100, 5_000);
 /// Timeout for a kitchen's response, in addition to the requested wait.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -152,7 +152,7 @@ impl Backend {
     }
 }
 
-/// Repeatedly performs exchanges with a kitchen.
+/// Runs the exchange loop for one kitchen.
 async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
     let (mut tries, mut retry_ms) = (0, RETRY_MS.0);
     let (mut last, mut is_refused) = (None, false);
@@ -169,7 +169,7 @@ async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
                 metrics::counter!("brigade_backend_polls_failed_total").increment(1);
                 // Try the next replica: this one may be down.
                 tries += 1;
-                // Random jitter prevents kitchens that failed at the same time from being retried at the same time.
+                // Jitter spreads out the retries for kitchens that failed at the same time.
                 sleep(Duration::from_millis(rand::random_range(retry_ms / 2..=retry_ms))).await;
                 retry_ms = (retry_ms * 2).min(RETRY_MS.1);
             }
@@ -177,7 +177,7 @@ async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
     }
 }
 
-/// Performs one exchange: fetches the kitchen's request and sends the answer. If the backend has no instructions for the kitchen, the
+/// Performs one exchange: fetches the kitchen's request and sends the response. If the backend has no instructions for the kitchen, the
 /// kitchen may delay its request until it has news.
 async fn turn(
     backend: &Backend,
@@ -203,7 +203,7 @@ async fn turn(
         let wait_ms = if news { 0 } else { backend.options().wait_ms_max() };
         tokio::select! {
             request = connection.fetch_request(wait_ms) => break request?,
-            // There are new instructions: drop the waiting request and send one that returns immediately.
+            // There are new instructions: drop the pending request and send one that returns immediately.
             _ = signal.changed(), if wait_ms > 0 => {}
         }
     };
@@ -213,7 +213,7 @@ async fn turn(
     Ok(())
 }
 
-/// Everything needed to call one kitchen.
+/// HTTP client for one polled kitchen.
 struct KitchenClient<'a> {
     client: &'a reqwest::Client,
     url: String,

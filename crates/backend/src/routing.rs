@@ -1,9 +1,9 @@
 //! Chooses the kitchen for an order: `choose_kitchen`. Pure, total and deterministic; uses only integers.
 //!
-//! Kitchens that can't take the order are excluded, each with a reason. The others are compared by lateness, then by cost: the time until the
-//! order reaches the client, plus a penalty for degraded kitchens. If several kitchens are nearly as good as the best one, the order goes to
-//! the one that has recently received the smallest amount of work, relative to its throughput. Ties are broken by ID. The caller provides the
-//! travel times (`Directory::candidates`).
+//! Kitchens that can't take the order are excluded, each with a reason. The others are compared by lateness, then by cost: the time until
+//! the order reaches the client, plus a penalty for degraded kitchens. If several kitchens are nearly as good as the best one, the order
+//! goes to the one with the lowest recent load relative to its throughput. Ties are broken by ID. The caller provides the travel times
+//! (`Directory::candidates`).
 
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +16,7 @@ use super::explain::{Exclusion, Explanation, Numbers, Other};
 const NEAR_MS: Millis = 30_000;
 /// Like `NEAR_MS`, but as a percentage of the best kitchen's cost. The larger of the two limits applies.
 const NEAR_PCT: u64 = 10;
-/// Cost added to a kitchen if a stage lacks working devices, in milliseconds, because its quotes may be too optimistic.
+/// Cost penalty for a degraded kitchen, whose quotes may be too optimistic. In milliseconds.
 const DEGRADED_MS: Millis = 60_000;
 /// Assumed throughput of a kitchen that reports none, in thousandths of a pizza per hour.
 const RATE_UNKNOWN_MILLI: u64 = 60_000;
@@ -30,7 +30,7 @@ pub struct Wanted<'a> {
     pub items: &'a [Id],
     /// Time until the order is due, in milliseconds from now.
     pub promise_ms: Millis,
-    /// Maximum delay beyond the promised time, in milliseconds. An order that would be later is rejected. None means no limit.
+    /// Maximum acceptable lateness, in milliseconds. The order is rejected if it would exceed this. None means no limit.
     pub late_ms_max: Option<Millis>,
     /// Kitchen that has just returned the order; it is excluded.
     pub returned_by: Option<&'a Id>,
@@ -102,7 +102,7 @@ pub struct Choice {
 pub enum NoKitchen {
     /// No kitchen can make the order at the moment. Contains the reasons for some of the kitchens.
     Now(Vec<Other>),
-    /// Every kitchen would be too late.
+    /// No kitchen can deliver the order in time.
     TooLate {
         /// Earliest possible arrival at the client, in milliseconds from now.
         earliest_ms: Millis,

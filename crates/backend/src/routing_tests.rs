@@ -65,7 +65,7 @@ fn choose_kitchen_balances_load_if_estimates_are_nearly_equal() {
 }
 
 #[test]
-fn choose_kitchen_prefers_punctual_delivery_to_low_load() {
+fn choose_kitchen_prefers_on_time_delivery_over_low_load() {
     let pool = Pool::of(&[1_700_000, 1_900_000]);
     let mut candidates = pool.candidates();
     // Despite its penalty and its load, this kitchen is chosen, because the other one would deliver late.
@@ -103,7 +103,7 @@ fn choose_kitchen_returns_earliest_time_if_all_are_late() {
 }
 
 #[test]
-fn choice_does_not_depend_on_sequence_of_candidates() {
+fn choice_is_independent_of_candidate_order() {
     let pool = Pool::of(&[700_000, 600_000, 605_000, 600_000, 660_000]);
     let mut candidates = pool.candidates();
     let items = [id("margherita"), id("margherita")];

@@ -67,7 +67,7 @@ impl ChangeSignals {
     }
 }
 
-/// Follows a sequence of numbers that may become visible out of order, such as those of concurrent transactions.
+/// Tracks sequence numbers that may become visible out of order, as they do with concurrent transactions.
 #[derive(Clone, Debug, Default)]
 pub struct Tail {
     /// All numbers up to this one have been seen or skipped.
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tail_accepts_change_numbers_out_of_order() {
+    fn tail_accepts_out_of_order_sequence_numbers() {
         let mut tail = Tail::after(10);
         assert!(tail.is_new(12) && !tail.is_new(12) && !tail.is_new(10));
         tail.advance(0);
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn tail_skips_missing_change_number_after_timeout() {
+    fn tail_skips_gap_after_timeout() {
         let mut tail = Tail::after(0);
         assert!(tail.is_new(2) && tail.is_new(4));
         tail.advance(0);

@@ -51,7 +51,7 @@ impl Watch {
         self.seen.retain(|kitchen, _| is_there(kitchen));
     }
 
-    /// If the kitchen's lease has provably expired, returns the value of the exchange counter for which this is true.
+    /// Returns the last observed exchange counter if the kitchen's lease has provably expired.
     pub fn lease_over(&self, kitchen: &Id, margin_ms: u64, now_ms: u64) -> Option<u64> {
         let seen = self.seen.get(kitchen)?;
         let span_ms = seen.lease_ms.saturating_add(margin_ms);
@@ -64,7 +64,7 @@ impl Watch {
         self.seen.keys().filter_map(over).collect()
     }
 
-    /// Returns all kitchens whose last contact seen by this instance was at least `span_ms` ago.
+    /// Returns the kitchens that have been silent for at least `span_ms`, as seen by this instance.
     pub fn silent_for(&self, span_ms: u64, now_ms: u64) -> Vec<Id> {
         let silent = |seen: &Seen| now_ms.saturating_sub(seen.since_ms) >= span_ms;
         self.seen.iter().filter(|(_, seen)| silent(seen)).map(|(kitchen, _)| kitchen.clone()).collect()
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn heartbeat_from_outdated_read_is_ignored() {
+    fn stale_counter_read_is_ignored() {
         let mut watch = Watch::default();
         watch.record_beat(&k(), 8, 5_000, 100);
         watch.record_beat(&k(), 7, 5_000, 200);

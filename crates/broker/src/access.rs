@@ -1,4 +1,4 @@
-//! The two files with the embedded broker's users and permissions, in mosquitto's format.
+//! Loads the embedded broker's password and ACL files, which use mosquitto's format.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use super::rules::Rules;
 use crate::password;
 
-/// Paths of the files with users and permissions.
+/// Paths of the password and ACL files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Access {
     /// Users and password hashes: mosquitto's `password_file`.
@@ -22,7 +22,7 @@ impl Access {
     }
 }
 
-/// Content of the two files.
+/// Parsed contents of the password and ACL files.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct AccessFiles {
     /// Password hashes by user name.

@@ -36,7 +36,7 @@ pub(super) struct AccessControl {
 type AdmittedClients = BTreeMap<(String, String), AdmittedClient>;
 
 struct AdmittedClient {
-    /// Hash of the key with which the client was admitted.
+    /// Hash of the key that the client authenticated with.
     hash: String,
     /// True if the client was not connected at the last check. It may still have been connecting at that time.
     was_away: bool,
@@ -98,7 +98,7 @@ impl AccessControl {
         gone
     }
 
-    /// Forgets clients that were not connected at two consecutive checks.
+    /// Evicts clients that were offline for two consecutive checks.
     fn forget_all_but(&self, connected: &[String]) {
         self.admitted_clients().retain(|(client_id, _), client| {
             let is_away = !connected.contains(client_id);
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn all_clients_are_disconnected_only_if_new_rules_are_valid() {
+    fn acl_change_disconnects_all_clients_unless_invalid() {
         let fixture = Fixture::new(&line("robot1", "one"));
         assert!(fixture.admits("c", Some("robot1"), Some("one")));
         fixture.write("acl", "pattern deny k/%u/facts\n");
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn client_disconnected_at_two_consecutive_checks_is_forgotten() {
+    fn offline_client_is_evicted_after_two_checks() {
         let fixture = Fixture::new(&line("robot1", "one"));
         let clients = || fixture.access_control.admitted_clients().len();
         for client_id in ["connected", "gone"] {

@@ -66,8 +66,8 @@ async fn forward_connection(stream: TcpStream, acceptor: Acceptor, inside: Socke
         to_outside.shutdown().await.and(carried.map(drop))
     };
     tokio::pin!(inwards, outwards);
-    // A client that has lost its network never closes its side, so the second direction has a time limit. Closing both
-    // at the same time would lose the last messages.
+    // A client that has lost its network never closes its side, so the second direction has a timeout. Closing both at the same
+    // time would lose the last messages.
     tokio::select! {
         ended = &mut inwards => timeout(CLOSE_DELAY, outwards).await.map_or(ended, |also| also),
         ended = &mut outwards => timeout(CLOSE_DELAY, inwards).await.map_or(ended, |also| also),

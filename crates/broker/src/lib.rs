@@ -27,7 +27,7 @@ use brigade_net::tls::{Acceptor, Identity};
 pub use access::Access;
 use access_control::AccessControl;
 
-/// Timeout for starting the broker, and for stopping it.
+/// Timeout for broker startup and shutdown.
 const START_STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Options for the embedded broker.
@@ -44,12 +44,12 @@ pub struct Options {
 }
 
 impl Options {
-    /// Returns options for a broker at this address that has no access control or TLS and keeps its data in memory.
+    /// Returns the default options for `address`: no access control, no TLS and in-memory storage.
     pub fn new(address: SocketAddr) -> Self {
         Self { address, storage: None, access: None, identity: None }
     }
 
-    /// Like `new`, for a loopback address with a port that the system chooses.
+    /// Like `new`, but listens on an ephemeral loopback port.
     pub fn loopback() -> Self {
         Self::new(SocketAddr::from(([127, 0, 0, 1], 0)))
     }
@@ -63,7 +63,7 @@ pub enum Error {
     Start { address: SocketAddr, why: String },
 }
 
-/// A running broker. Dropping it stops it.
+/// A running broker. Shuts down when dropped.
 pub struct Broker {
     address: SocketAddr,
     scheme: &'static str,

@@ -7,7 +7,7 @@ use sha2::Sha512;
 
 use brigade_net::secret;
 
-/// Maximum number of rounds, which is far more than usual. With more rounds, checking one password would block the broker for about a
+/// Maximum number of PBKDF2 rounds, far above typical values. Beyond this, checking one password would block the broker for about a
 /// second.
 const ROUNDS_MAX: u32 = 1_000_000;
 

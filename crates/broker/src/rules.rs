@@ -4,7 +4,7 @@
 //! for the user's name. Any other line is an error, because an ignored rule could have been meant to deny access. Everything that is not
 //! explicitly allowed is forbidden.
 
-/// The rules of one file.
+/// A parsed ACL file.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Rules {
     rules: Vec<Rule>,
@@ -12,7 +12,7 @@ pub struct Rules {
 
 #[derive(Debug, PartialEq, Eq)]
 struct Rule {
-    /// User to whom the rule applies. If None, it applies to all users, and `%u` in the topic stands for the user's name.
+    /// User that the rule applies to. If None, it applies to all users, and `%u` in the topic stands for the user's name.
     user: Option<String>,
     reads: bool,
     writes: bool,

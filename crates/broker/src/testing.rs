@@ -22,7 +22,8 @@ pub struct Mosquitto {
 }
 
 impl Mosquitto {
-    /// Starts mosquitto on a free loopback port, without persistence and passwords. Returns None if it is not installed or does not start.
+    /// Starts mosquitto on a free loopback port, without persistence or authentication. Returns None if it is not installed or does not
+    /// start.
     pub fn start() -> Option<Self> {
         let program = MOSQUITTO_PATHS.into_iter().map(Path::new).find(|path| path.exists())?;
         Self::start_at(program, Claim::of(1).ok()?)
@@ -71,8 +72,7 @@ pub enum AnyBroker {
 }
 
 impl AnyBroker {
-    /// Starts one broker of each kind. If mosquitto does not start, it is omitted; if BRIGADE_NEEDS_MOSQUITTO is set, the function panics
-    /// instead.
+    /// Starts one broker of each kind. Skips mosquitto if it fails to start, or panics if BRIGADE_NEEDS_MOSQUITTO is set.
     pub fn all() -> Vec<Self> {
         let mosquitto = Mosquitto::start();
         let is_needed = std::env::var_os("BRIGADE_NEEDS_MOSQUITTO").is_some();

@@ -84,8 +84,8 @@ pub struct Config {
     /// User name and password for the brokers.
     #[serde(default)]
     pub broker_user: Option<BrokerUser>,
-    /// Upper bits of every epoch. Devices refuse epochs lower than the highest one that they have seen, so increase
-    /// this number after a restore, or when a new cluster takes over existing devices.
+    /// Upper bits of every epoch. Devices reject epochs below the highest they have seen, so increase this number after
+    /// a restore, or when a new cluster takes over existing devices.
     #[serde(default = "one")]
     pub incarnation: u32,
     /// Newest rules version that this node may use. Set it to postpone the part of an upgrade that can't be undone.
@@ -163,7 +163,7 @@ pub struct RaftConfig {
     pub election_max_ms: u64,
     /// Number of log entries between two snapshots.
     pub snapshot_every: u64,
-    /// Number of log entries to keep even though the latest snapshot contains them.
+    /// Number of log entries to retain behind the latest snapshot.
     pub log_keep: u64,
 }
 
@@ -200,8 +200,8 @@ pub struct TlsConfig {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct MenuConfig {
-    /// Factor by which device work and food deadlines are sped up, for demos and tests. For example, 20 makes them 20
-    /// times as fast as in the recipes. Nothing else is scaled.
+    /// Speed-up factor for device work and food deadlines, for demos and tests. For example, 20 makes them 20 times as
+    /// fast as in the recipes. Nothing else is scaled.
     pub speed: u64,
     /// Recipes. If empty, the built-in menu is used.
     pub recipes: Vec<Recipe>,
@@ -262,7 +262,7 @@ impl Config {
         check::notes(self)
     }
 
-    /// Returns notes on settings that an attacker on the network could exploit.
+    /// Returns warnings about settings that a network attacker could exploit.
     pub fn unsafe_notes(&self) -> Vec<String> {
         check::unsafe_notes(self)
     }
@@ -278,7 +278,7 @@ impl Config {
         Ok((peer, check::listen(self.node, &own.api, self.listen_api, "api")?))
     }
 
-    /// Returns the options for access to the API. Fails if the token file can't be used.
+    /// Returns the API access control options. Fails if the token file can't be used.
     pub fn access_options(&self) -> Result<http::access::Options, Error> {
         self.access.options(&self.data_dir).map_err(Error::Value)
     }
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn error_contains_unknown_key() {
+    fn error_names_unknown_key() {
         let error = read(&format!("{GOOD}\nheartbeat = 5")).unwrap_err().to_string();
         assert!(error.contains("heartbeat"), "{error}");
         let error = read(&format!("{GOOD}\n[raft]\nheart_ms = 5")).unwrap_err().to_string();
@@ -377,7 +377,7 @@ mod tests {
     }
 
     #[test]
-    fn each_error_message_is_one_line_and_contains_key() {
+    fn errors_are_single_line_and_name_the_key() {
         let text = GOOD.replace("mqtt://127.0.0.1:1883", "mqtt://x:yz").replace("7401", "7001");
         let text = format!("{text}\nincarnation = 9000\n[log]\nfilter = \"=,=\"\n[settings]\nlease_ms = 0");
         let config = with_config_file(&text, |path| Config::read(path).unwrap());
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn error_contains_key_that_is_missing_or_has_wrong_type() {
+    fn error_names_missing_or_mistyped_key() {
         let error = read(&GOOD.replace("node = 1", "node = \"one\"")).unwrap_err().to_string();
         assert!(error.contains("\"node\" is string \"one\""), "{error}");
         let error = read(&GOOD.replace("node = 1", "")).unwrap_err().to_string();
@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn heartbeat_interval_above_half_of_election_timeout_is_rejected() {
+    fn heartbeat_too_slow_for_election_timeout_is_rejected() {
         let error = read(&format!("{GOOD}\n[raft]\nheartbeat_ms = 200")).unwrap_err().to_string();
         assert!(error.contains("election_min_ms"), "{error}");
     }

@@ -1,5 +1,5 @@
-//! One controller node of a kitchen. `leader` does the work of the node in charge, `http` is the API, `config` reads
-//! the configuration, and `node` starts and stops all parts.
+//! One controller node of a kitchen. `leader` runs the leadership loop, `http` is the API, `config` reads the
+//! configuration, and `node` starts and stops all components.
 
 pub mod config;
 pub mod http;

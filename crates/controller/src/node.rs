@@ -1,4 +1,4 @@
-//! Runs one controller process: starts all parts, and stops them in the right order.
+//! Runs one controller process: starts all components, and stops them in the right order.
 //!
 //! This module makes no decisions about the kitchen. It starts the broker, the replica, the server for other replicas,
 //! the API and the leader, in this order. The leader task stops first, because it must hand over leadership while the
@@ -34,8 +34,8 @@ use brigade_web::{Limits, serve_with};
 
 use chronicle::Chronicle;
 
-/// Maximum time to wait for the background tasks to end.
-const SERVICES_END: Duration = Duration::from_secs(2);
+/// Shutdown timeout for background tasks.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs one controller until `stop` is cancelled, or until its storage can no longer be trusted.
 pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
@@ -99,7 +99,7 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     fatal.map_or(Ok(()), |why| Err(Stopped(why).into()))
 }
 
-/// Resources that a controller opens first. Opening any of them can fail because of the configuration or the machine.
+/// Resources acquired at startup. Each can fail to open because of a configuration or system error.
 struct Opened {
     tls: Option<tls::Node>,
     broker: Option<Broker>,
@@ -142,11 +142,11 @@ impl Services {
         self.tasks.spawn(task)
     }
 
-    /// Asks all tasks to end, and aborts those that take too long.
+    /// Signals all tasks to stop, and aborts any still running after the shutdown timeout.
     async fn end(mut self) {
         self.stop.cancel();
         let ended = async { while self.tasks.join_next().await.is_some() {} };
-        let _ = tokio::time::timeout(SERVICES_END, ended).await;
+        let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, ended).await;
         self.tasks.shutdown().await;
     }
 }
@@ -245,7 +245,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn exit_code_is_70_only_if_storage_cannot_be_trusted() {
+    fn only_permanent_storage_errors_exit_with_code_70() {
         let stopped = |why: &str| anyhow::Error::from(Stopped(why.into()));
         for temporary in ["No space left on device", "Too many open files (os error 24)", "Cannot allocate memory"] {
             assert_eq!(exit_code(&stopped(&format!("sync of the log: {temporary}"))), 1, "{temporary}");

@@ -46,12 +46,12 @@ pub trait Device: Send {
         None
     }
 
-    /// Called for each decision of the session about an instruction or a task, so that it can be logged or displayed.
+    /// Called whenever the session makes a decision about an instruction or a task, for logging or display.
     fn on_notice(&mut self, now: Millis, notice: &Notice) {
         let _ = (now, notice);
     }
 
-    /// Called after each step of the session, for displays such as the tablet of a person who does a robot's work.
+    /// Called after each session step, so that a user interface such as the tablet page can refresh.
     fn on_step(&mut self, now: Millis, session: &Session) {
         let _ = (now, session);
     }
@@ -70,12 +70,12 @@ pub struct Status {
     pub accepts: bool,
     /// Pizzas that are physically on the device. An oven may leave `pizza` empty, because the session knows the pizza from the bake task.
     pub holds: Vec<Hold>,
-    /// Current errors of the machine.
+    /// Currently active errors.
     pub errors: Vec<Fault>,
-    /// Measurements, for display.
+    /// Telemetry, for display.
     pub telem: Option<Map<String, Value>>,
-    /// Tasks that may start now. Used if a person does a robot's work and chooses which task to start. If None, every task that a lease
-    /// lists may start.
+    /// Restricts which tasks may start now. Used when a person stands in for a robot and starts each task manually. If None, any task
+    /// listed in a lease may start.
     pub begins: Option<Vec<Attempt>>,
 }
 

@@ -17,12 +17,12 @@ use brigade_protocol::{Conn, DeviceId, Id, Leaf, Message, Millis, Topic, device_
 
 /// Maximum interval between two polls of the device.
 const POLL_MS: Millis = 20;
-/// Maximum random delay before a reconnect. The delay prevents all devices in a kitchen from reconnecting at the same time.
+/// Maximum reconnect backoff. The delay is randomized, so that a kitchen's devices don't all reconnect at once.
 const BACK_OFF_MS_MAX: Millis = 1_000;
 /// Maximum number of known brokers: the configured ones, and those that the controller in charge announces.
 const BROKERS_MAX: usize = 16;
-/// Maximum time for publishing the last message and closing the connection.
-const GOODBYE: Duration = Duration::from_millis(500);
+/// Timeout for publishing the offline message and closing the connection.
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Configuration of a `Runtime`.
 pub struct Options {
@@ -37,7 +37,7 @@ pub struct Options {
     pub dialer: Dialer,
     /// Boot ID, chosen at random at power-up.
     pub boot: u64,
-    /// Simulated network faults. If None, no messages are dropped or duplicated.
+    /// Network fault injection. If None, no messages are dropped or duplicated.
     pub wire: Option<Box<dyn LinkFaults>>,
 }
 
@@ -48,7 +48,7 @@ impl Options {
     }
 }
 
-/// Simulated faults between a session and its broker.
+/// Fault injection for the link between a session and its broker.
 pub trait LinkFaults: Send {
     /// Returns how many copies of this message to send: 0 drops the message, and 2 duplicates it.
     fn copies(&mut self, message: &Message) -> u8;
@@ -242,7 +242,7 @@ impl<D: Device> Runtime<D> {
         let link = std::mem::replace(&mut self.link, Link::Down { retry_at: Millis::MAX });
         if let (Link::Up(client), true) = (link, self.can_receive()) {
             let _ = client.publisher.publish(goodbye);
-            client.close(GOODBYE).await;
+            client.close(CLOSE_TIMEOUT).await;
         }
     }
 }

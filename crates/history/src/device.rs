@@ -46,14 +46,13 @@ pub struct DeviceFact {
     /// IDs of the instructions that the device is allowed to start (event `leased`).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub open: Vec<String>,
-    /// Time when the lease ends, in milliseconds (event `leased`).
+    /// Expiry time of the lease, in milliseconds (event `leased`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until_ms: Option<u64>,
     /// Time when the device decided to start the task, in milliseconds (event `started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at_ms: Option<u64>,
-    /// For a task with a start condition (`after`): how long it may still start after its lease has ended, in milliseconds (event
-    /// `started`).
+    /// Grace period for starting a task with an `after` condition once its lease expires, in milliseconds (event `started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub grace_ms: Option<u64>,
 }

@@ -1,4 +1,4 @@
-//! The facts in a history: one per line, each with its time and the participant that recorded it.
+//! History record types. Each fact is one line, with a timestamp and the participant that recorded it.
 
 use serde::{Deserialize, Serialize};
 
@@ -50,13 +50,13 @@ pub struct ClientFact {
     pub step: Step,
 }
 
-/// The two steps of a call.
+/// Phase of a call: invocation or return.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "step", rename_all = "snake_case")]
 pub enum Step {
     /// The client sent the request.
     Invoke {
-        /// ID of the node to which the request was sent.
+        /// ID of the target node.
         node: u64,
         ask: Ask,
     },
@@ -75,11 +75,11 @@ pub enum Ask {
         /// Recipe IDs, one for each pizza.
         items: Vec<String>,
     },
-    /// Shows an order (GET).
+    /// Reads an order (GET).
     Show {
         /// ID chosen by the client.
         order: String,
-        /// True for `?consistency=stale`, which may return old data.
+        /// True for `?consistency=stale`, which may return stale data.
         stale: bool,
     },
     /// Cancels an order.
@@ -129,7 +129,7 @@ pub enum Answer {
     Refused {
         /// Problem type.
         problem: String,
-        /// Status of the order, if the problem contains it.
+        /// Order status, if the error response includes it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         status: Option<String>,
     },
@@ -138,7 +138,7 @@ pub enum Answer {
         /// Problem type, or a description of the failure.
         why: String,
     },
-    /// The result is unknown: the request may already have taken effect, may do so later, or never.
+    /// The result is unknown: the request may have taken effect, may do so later, or may never do so.
     Unknown {
         /// Problem type, or a description of the failure.
         why: String,
@@ -152,7 +152,6 @@ pub struct ReplicaFact {
     pub t_ms: u64,
     /// ID of the node.
     pub replica: u64,
-    /// The event.
     #[serde(flatten)]
     pub deed: ReplicaDeed,
 }
@@ -202,7 +201,6 @@ pub struct BrokerFact {
     pub t_ms: u64,
     /// Name of the broker.
     pub broker: String,
-    /// The event.
     pub did: BrokerDeed,
 }
 
@@ -227,18 +225,18 @@ pub struct BackendFact {
     pub backend: String,
     /// Identifies the series in which the outcomes are numbered.
     pub series: String,
-    /// Number of the first outcome in the request. If there are none, the number that the next outcome will have.
+    /// Sequence number of the first outcome in the request, or of the next outcome if the request has none.
     pub first: u64,
     /// Outcomes that the kitchen reported.
     pub outcomes: Vec<Outcome>,
-    /// True if the backend stored the outcomes. The kitchen may not have received the backend's answer.
+    /// True if the backend stored the outcomes. The kitchen may not have received the backend's response.
     pub kept: bool,
 }
 
 /// An event that the kitchen reports to the backend.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// Number within the series, starting at 1.
+    /// Sequence number within the series, starting at 1.
     pub number: u64,
     /// Order ID, if the outcome is about an order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -256,7 +254,7 @@ pub struct FaultFact {
     /// IDs of the affected nodes, if any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<u64>,
-    /// True if one of these nodes was in charge.
+    /// True if one of the affected nodes was in charge.
     #[serde(default)]
     pub in_charge: bool,
     /// Human-readable description.
@@ -270,7 +268,7 @@ pub struct FaultFact {
 pub enum Fault {
     /// Controllers were killed with SIGKILL.
     Kill,
-    /// Controllers were started again.
+    /// Controllers were restarted.
     Restart,
     /// Processes were stopped with SIGSTOP.
     Pause,

@@ -74,18 +74,18 @@ pub enum Command {
         /// Person or program that sent the command.
         actor: String,
     },
-    /// Decides an incident.
+    /// Resolves an incident.
     DecideIncident {
-        /// Number of the incident.
+        /// Incident ID.
         incident: u64,
         decision: Decision,
-        /// Person who decides.
+        /// Person who resolved the incident.
         actor: String,
         reason: String,
     },
     /// Discards a pizza that a person rejected, and remakes it.
     RemakePizza {
-        /// Pizza, with its generation.
+        /// Pizza ID, including the generation.
         pizza: PizzaId,
         /// Person who found the fault.
         actor: String,
@@ -119,7 +119,7 @@ pub enum Command {
     /// audit log.
     NoteAct {
         act: Act,
-        /// Reason why the action failed. None if it has not been tried yet.
+        /// Error message if the action failed. None if it has not been attempted yet.
         refused: Option<String>,
     },
 
@@ -154,13 +154,13 @@ pub enum Command {
     JudgeDevice {
         device: DeviceId,
         life: Life,
-        /// Instructions to the device that leases have listed in this tenure, with the kitchen time at which each was last
-        /// listed.
+        /// Maps each of the device's instructions to the kitchen time when a lease last listed it. Covers the current tenure
+        /// only.
         named: BTreeMap<InstructionId, Millis>,
     },
     /// Tenure: signals that a deadline has passed. `apply` determines which one.
     DeadlinesDue,
-    /// Tenure: records the main backend's answer in an exchange.
+    /// Tenure: records the main backend's response.
     FollowBackend(BackendAnswer),
     /// Tenure: accepts or refuses an order that the main backend assigned to this kitchen.
     TakeAssignment(AssignedOrder),
@@ -169,7 +169,7 @@ pub enum Command {
 /// A local order, as sent by the client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewOrder {
-    /// ID chosen by the client. A repeated request has the same ID.
+    /// Client-supplied ID, which also serves as the idempotency key.
     pub id: OrderId,
     /// One recipe for each pizza.
     pub items: Vec<RecipeId>,
@@ -189,23 +189,23 @@ pub enum Source {
     Backend,
 }
 
-/// An operator's directive about a device.
+/// An operator's directive for a device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Directive {
     /// Accept the device as part of this kitchen.
     Adopt,
-    /// Let it finish its current work, and give it no new work.
+    /// Let the device finish its current work, but assign no more.
     Drain,
-    /// Pause it in its current position.
+    /// Pause the device in its current position.
     Hold,
-    /// Let it work again after a hold, a drain or maintenance.
+    /// Return the device to service after a hold, a drain or maintenance.
     Resume,
-    /// Take it out of service for a technician.
+    /// Take the device out of service for maintenance.
     Maintain,
-    /// End its quarantine. It works again after a self-test and one trial task.
+    /// Release the device from quarantine. It must then pass a self-test and one trial task.
     Release,
-    /// Remove it permanently.
+    /// Remove the device permanently.
     Retire,
     /// Switch off an oven's heat. Pizzas that are still baking are remade. Since rules version 3.
     HeatOff,
@@ -223,7 +223,7 @@ pub enum Act {
     /// Add a replica.
     Join {
         node: NodeId,
-        /// Address at which the other replicas can reach it.
+        /// Peer address of the new replica.
         peer: String,
     },
     /// Remove a replica.
@@ -234,13 +234,13 @@ pub enum Act {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Life {
-    /// Its heartbeats are arriving.
+    /// The device is sending heartbeats.
     Live,
-    /// Three heartbeats are missing, or its MQTT will message has arrived. It gets no new work.
+    /// The device has missed three heartbeats, or its MQTT will message has arrived. It gets no new work.
     Suspect,
-    /// It has been silent on every broker for at least five seconds.
+    /// The device has been silent on every broker for at least five seconds.
     Lost,
-    /// Its heartbeats are arriving, but its work is making no progress.
+    /// The device is sending heartbeats but making no progress.
     Stuck,
 }
 
@@ -254,7 +254,7 @@ pub enum Reply {
     Unchanged,
     /// The order was accepted.
     Placed {
-        /// Number of the order: the index of the log entry that accepted it.
+        /// Order number: the index of the log entry that accepted it.
         number: u64,
         /// False if the same order had already been accepted.
         created: bool,

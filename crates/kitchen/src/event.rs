@@ -35,7 +35,7 @@ pub enum Event {
         pizza: PizzaId,
         order: OrderId,
         reason: Spoiled,
-        /// Pizza that replaces it.
+        /// ID of the remake, if any.
         remade_as: Option<PizzaId>,
     },
     /// An attempt was opened: its instruction is in the outbox.
@@ -44,7 +44,7 @@ pub enum Event {
     AttemptStarted { attempt: AttemptId, device: DeviceId },
     /// The result of an attempt is unknown, for example because its device was lost.
     AttemptUnknown { attempt: AttemptId, device: DeviceId },
-    /// There is proof that an attempt has ended.
+    /// An attempt is confirmed to have ended.
     AttemptEnded {
         attempt: AttemptId,
         device: DeviceId,
@@ -71,13 +71,13 @@ pub enum Event {
     },
     /// An incident was raised: a person must make a decision.
     IncidentRaised {
-        /// Number of the incident.
+        /// Incident ID.
         incident: u64,
         question: String,
     },
     /// An incident was closed, by a person or automatically.
     IncidentClosed {
-        /// Number of the incident.
+        /// Incident ID.
         incident: u64,
         answer: String,
     },
@@ -94,7 +94,7 @@ pub enum Event {
         /// Owner of the token.
         name: String,
         role: Role,
-        /// Person or program that added it.
+        /// Person or program that added the token.
         actor: String,
     },
     /// An API token was revoked.
@@ -102,7 +102,7 @@ pub enum Event {
         token: TokenId,
         /// Owner of the token.
         name: String,
-        /// Person or program that revoked it.
+        /// Person or program that revoked the token.
         actor: String,
     },
 }

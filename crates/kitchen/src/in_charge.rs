@@ -1,4 +1,4 @@
-//! The node in charge, and what happens to the pizzas when a node takes charge.
+//! Tracks which node is in charge, and recovers pizzas in progress after a takeover.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ use super::{Command, Kitchen};
 pub struct InCharge {
     pub node: NodeId,
     pub epoch: Epoch,
-    /// Kitchen time at which it took charge.
+    /// Kitchen time of the takeover.
     pub since: Millis,
 }
 

@@ -107,22 +107,22 @@ pub struct Meta {
     pub open_pizzas: u32,
     /// Earliest time at which a postponed step can start.
     pub replan_at: Option<Millis>,
-    /// Number of the last discard attempt. It is stored here because discarded pizzas are no longer in the state.
+    /// Sequence number of the last discard attempt. It is stored here because discarded pizzas are no longer in the state.
     pub discards: u32,
-    /// Number of the last incident.
+    /// ID of the most recent incident.
     pub incidents: u64,
-    /// State of the main backend, as known to the kitchen.
+    /// The kitchen's view of the main backend.
     #[serde(default)]
     pub backend: BackendStanding,
     /// Wall-clock time at which a node first took charge of this kitchen. The backend uses it to recognize when the outcome
     /// numbers start again from 1.
     #[serde(default)]
     pub born_wall: u64,
-    /// Number of the last outcome in the feed.
+    /// Sequence number of the last outcome in the feed.
     pub feed_last: u64,
     /// Number of closed orders, by result: ready, cancelled, failed, returned.
     pub ended: [u64; 4],
-    /// Number of orders that were ready on time, followed by the number that were late.
+    /// Number of completed orders, as `[on time, late]`.
     #[serde(default)]
     pub promises: [u64; 2],
     /// Times at which the most recent pizzas were packed, oldest first.
@@ -135,7 +135,7 @@ pub struct Meta {
     /// Head of the chain of food-safety records.
     #[serde(default)]
     pub food: food_safety::Chain,
-    /// Number of the last record in the audit log.
+    /// Sequence number of the last record in the audit log.
     #[serde(default)]
     pub audited: u64,
     /// Maximum duration of a bake in any oven. Since rules version 3.
@@ -144,7 +144,7 @@ pub struct Meta {
     /// Number of orders deleted from the archive.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders_let_go: u64,
-    /// Number (`Order::number`) of the last order deleted from the archive.
+    /// `Order::number` of the last order deleted from the archive.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders_let_go_upto: u64,
 }

@@ -1,4 +1,4 @@
-//! Recipes and settings: configuration that an operator or the backend can change at run time.
+//! Defines recipes and settings, which an operator or the backend can change at run time.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::is_zero;
 use super::refusal::Refusal;
 use super::rules::Rules;
 
-/// Upper limit for each time in a recipe: four hours, in milliseconds.
+/// Upper limit for each duration in a recipe: four hours, in milliseconds.
 pub const SPAN_MS_MAX: Millis = 4 * 3_600_000;
 
 /// Recipe for one kind of pizza. All times are in milliseconds.
@@ -29,9 +29,9 @@ pub struct Recipe {
     pub transfer_ms: Millis,
     /// Time in the oven.
     pub bake_ms: Millis,
-    /// Time that a baked pizza may stay in the oven before it burns.
+    /// How long a baked pizza may stay in the oven before it burns.
     pub window_ms: Millis,
-    /// Time that a prepared pizza may wait before its dough becomes stale.
+    /// How long a prepared pizza may wait before its dough becomes stale.
     pub stale_ms: Millis,
     /// Time that an after-oven robot needs to slice and pack the pizza.
     pub finish_ms: Millis,
@@ -140,11 +140,11 @@ pub fn built_in_menu() -> Vec<Recipe> {
     ]
 }
 
-/// Precaution against the loss of an after-oven robot. It limits how many pizzas are in the ovens at the same time.
+/// Policy for tolerating the loss of an after-oven robot. It limits how many pizzas are in the ovens at the same time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum NMinusOne {
-    /// No precaution: a pizza can be loaded as soon as an exit has been reserved for it.
+    /// No redundancy: a pizza can be loaded as soon as an exit has been reserved for it.
     Off,
     /// If any one robot is lost, the others can still empty the ovens in time. They may put pizzas on a shelf.
     Shelf,
@@ -159,34 +159,34 @@ pub enum NMinusOne {
 pub struct Settings {
     /// If true, a new device is adopted as soon as it announces itself. Otherwise, an operator must adopt it.
     pub adopt_at_once: bool,
-    /// Number of failures within `failure_window_ms` after which a device is put into quarantine and the backend is notified.
+    /// If a device fails this many times within `failure_window_ms`, it is quarantined and the backend is notified.
     pub failures_max: u32,
     /// Period over which failures are counted for `failures_max`.
     pub failure_window_ms: Millis,
-    /// Duration of the first quarantine. Each further quarantine lasts twice as long as the one before, up to 32 times the first.
+    /// Duration of the first quarantine. It doubles with each further quarantine, up to 32 times this value.
     pub quarantine_ms: Millis,
-    /// Duration of a start lease. Each lease is the response to a heartbeat, and its duration is counted from the time at which
-    /// the device sent that heartbeat.
+    /// Duration of a start lease. A lease is granted in response to a heartbeat, and runs from when the device sent that
+    /// heartbeat.
     pub lease_ms: Millis,
-    /// How long a device may still start tasks with an `after` condition once its last lease has expired.
+    /// Grace period for starting tasks with an `after` condition once a device's last lease has expired.
     pub orphan_ms: Millis,
-    /// Longest election timeout of the replicas. It is added as a margin before elapsed time counts as proof that an attempt has
+    /// Maximum election timeout of the replicas. Added as a safety margin before elapsed time counts as proof that an attempt has
     /// ended.
     pub election_max_ms: Millis,
-    /// Time after which a task expires if its device has not started it.
+    /// A task expires if its device does not start it within this time.
     pub start_within_ms: Millis,
     /// Grace period after a task's watchdog timeout. A device that has not reported the end of the task by then is considered
     /// stuck.
     pub stuck_grace_ms: Millis,
     /// How long a pizza waits for a verdict if a camera is available.
     pub verdict_wait_ms: Millis,
-    /// Time that a person has to find a pizza whose location is unknown. After that, the pizza is remade.
+    /// How long to wait for a person to locate a missing pizza before remaking it.
     pub uncertain_ms: Millis,
-    /// Precaution against the loss of an after-oven robot.
+    /// Policy for tolerating the loss of an after-oven robot.
     pub n_minus_one: NMinusOne,
-    /// Shelves on which after-oven robots can put pizzas, and the number of slots on each.
+    /// Number of slots on each shelf available to the after-oven robots.
     pub shelves: BTreeMap<DeviceId, u8>,
-    /// A pizza can be overtaken by pizzas whose promised time is at most this much later, if that keeps the ovens busier.
+    /// Reordering window. To keep the ovens busy, a pizza may overtake one that is due up to this much earlier.
     pub overtake_ms: Millis,
     /// Default promised time for an order, counted from its acceptance.
     pub promise_ms: Millis,
@@ -196,7 +196,7 @@ pub struct Settings {
     pub pizzas_per_order_max: u32,
     /// Maximum number of open pizzas.
     pub open_pizzas_max: u32,
-    /// Number of times that an item is made before a person must decide whether to try again.
+    /// Maximum number of times to make an item before asking an operator whether to retry.
     pub remakes_max: u16,
     /// If the kitchen is out of order for this long, it returns the backend orders that it has not started.
     pub return_after_ms: Millis,
@@ -237,7 +237,7 @@ impl Default for Settings {
     }
 }
 
-/// Lowest limit that can be set for archived orders and records, so that customers can still look up their recent orders.
+/// Minimum retention limit for archived orders and records, so that customers can still look up their recent orders.
 pub const KEPT_MIN: u32 = 100;
 
 impl Settings {
@@ -247,7 +247,7 @@ impl Settings {
         if keeps_all { Rules::FIRST } else { Rules::RETENTION }
     }
 
-    /// Returns these settings, but with default values for those that the rules version `rules` does not support.
+    /// Returns a copy with any settings that `rules` does not support reset to their defaults.
     pub fn under(&self, rules: Rules) -> Self {
         if self.since() <= rules {
             return self.clone();

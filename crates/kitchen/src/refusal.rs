@@ -40,7 +40,7 @@ pub enum Refusal {
     /// No device has this ID.
     #[error("there is no device {device}: see /v1/devices")]
     UnknownDevice { device: DeviceId },
-    /// The device can't do this in its current state.
+    /// The directive is invalid in the device's current state.
     #[error("device {device} is {state}: {hint}")]
     DeviceState {
         device: DeviceId,
@@ -54,9 +54,9 @@ pub enum Refusal {
     )]
     KindChanged {
         device: DeviceId,
-        /// Kind that it declared when it was adopted.
+        /// Kind declared at adoption.
         adopted: DeviceKind,
-        /// Kind that it declares now.
+        /// Newly declared kind.
         claimed: DeviceKind,
     },
     /// The kitchen is draining and accepts no new orders.
@@ -67,7 +67,7 @@ pub enum Refusal {
     CapacityExceeded {
         /// Number of open pizzas.
         open: u32,
-        /// Limit in the site's settings.
+        /// Value of the `open_pizzas_max` setting.
         max: u32,
     },
     /// The order would be ready much later than promised.
@@ -85,7 +85,7 @@ pub enum Refusal {
         epoch: Epoch,
         current: Epoch,
     },
-    /// No open incident has this number.
+    /// No open incident has this ID.
     #[error("there is no open incident {incident}: see /v1/incidents")]
     UnknownIncident { incident: u64 },
     /// No token has this ID.

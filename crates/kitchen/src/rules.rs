@@ -6,7 +6,7 @@
 //! switches to the new one. The node in charge proposes that entry once every member is running a release that supports the new
 //! version (`leader::rules`). From then on, a node running an older release must stop.
 //!
-//! `Command::since` returns the rules version that a command needs. docs/operate/replicas.md explains how to add a change.
+//! `Command::since` returns the rules version that a command needs. To add a version, see docs/operate/replicas.md.
 
 use std::fmt;
 

@@ -44,8 +44,8 @@ pub struct KitchenStatus {
     pub finish: Capacity,
     /// Camera views.
     pub inspect: Capacity,
-    /// True if only one after-oven robot is up, although the site's settings require a spare one. If that robot is lost, the
-    /// pizzas in the ovens burn.
+    /// True if only one after-oven robot is up, although `n_minus_one` requires a spare. If that robot is lost, the pizzas in the
+    /// ovens burn.
     #[serde(default)]
     pub without_spare: bool,
 }

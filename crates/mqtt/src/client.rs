@@ -1,5 +1,4 @@
-//! A connection to a broker: connect, publish, acknowledge and close. A background task drives the connection until it ends or its
-//! `Events` are dropped.
+//! Manages a single connection to a broker. A background task drives the connection until it ends or its `Events` are dropped.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,7 +17,7 @@ use super::options::{Acks, Options, Publication, Qos, Session};
 /// Maximum size of a received packet, in bytes. A `state` message can have a payload of up to 16 KiB, plus its topic.
 const PACKET_BYTES_MAX: u32 = 64 * 1024;
 
-/// Maximum number of sent messages that the broker has not acknowledged yet.
+/// Maximum number of unacknowledged messages in flight.
 const INFLIGHT_MAX: u16 = 256;
 
 /// One connection to one broker. Dropping the client or its `events` closes the connection and discards queued messages.

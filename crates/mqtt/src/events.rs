@@ -14,7 +14,7 @@ use super::Error;
 use super::client::qos;
 use super::options::Qos;
 
-/// Something that happened on a connection.
+/// A connection event.
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "nearly all events are messages")]
 pub enum Event {
@@ -71,7 +71,7 @@ impl From<Publish> for Message {
     }
 }
 
-/// Events of one connection, in order. Dropping them closes the connection.
+/// An ordered stream of connection events. Dropping it closes the connection.
 #[derive(Debug)]
 pub struct Events {
     receiver: mpsc::Receiver<Event>,
@@ -83,7 +83,7 @@ impl Events {
         Self { receiver, task }
     }
 
-    /// Returns the next event, or None after `Event::Ended`. No event is lost if the returned future is dropped.
+    /// Returns the next event, or None after `Event::Ended`. Cancel safe: dropping the future loses no events.
     pub async fn next(&mut self) -> Option<Event> {
         self.receiver.recv().await
     }

@@ -1,4 +1,4 @@
-//! Options for a connection: address, identity, will, session, acknowledgements and limits. Also defines the messages to publish.
+//! Defines connection options and outgoing messages.
 
 use std::time::Duration;
 
@@ -23,7 +23,8 @@ pub struct Options {
     pub will: Option<Publication>,
     /// Topic filters with their quality of service. The client subscribes to them as soon as it is connected.
     pub subscriptions: Vec<(String, Qos)>,
-    /// Time without any message after which the client considers the connection lost. The broker waits one and a half times as long.
+    /// Keep-alive interval, which the client uses to detect a dead connection. The broker disconnects a client that is silent for 1.5
+    /// times this interval.
     pub keep_alive: Duration,
     /// Timeout for connecting.
     pub connect_timeout: Duration,
@@ -32,7 +33,8 @@ pub struct Options {
     /// How received messages are acknowledged.
     pub acks: Acks,
     /// Maximum number of messages in the send queue, and of events in the event queue. If the send queue is full, publishing fails. If the
-    /// event queue is full, the connection stops reading, so that a slow reader slows down the broker instead of using up memory.
+    /// event queue is full, the connection stops reading, so that a slow reader applies backpressure to the broker instead of using up
+    /// memory.
     pub capacity: usize,
 }
 
@@ -79,9 +81,9 @@ impl Options {
 /// Quality of service. Level 2 is not used, because its guarantee ends at the broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Qos {
-    /// At most once.
+    /// QoS 0.
     AtMostOnce,
-    /// At least once.
+    /// QoS 1.
     AtLeastOnce,
 }
 
@@ -98,7 +100,7 @@ pub enum Session {
     Clean,
     /// Subscriptions, and messages that arrive while the client is not connected.
     Resume {
-        /// Time for which the broker keeps this state after the connection has ended.
+        /// How long the broker keeps the session after a disconnect.
         expiry: Duration,
     },
 }

@@ -5,9 +5,9 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-/// Mode of a file that only its owner can read.
+/// File mode for owner-only access.
 pub const PRIVATE: u32 = 0o600;
-/// Mode of a file that everyone can read.
+/// File mode for world-readable files.
 pub const PUBLIC: u32 = 0o644;
 
 /// Replaces or creates a file. The mode is set before any content is written.
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replace_leaves_only_new_file_with_requested_mode() {
+    fn replace_sets_mode_and_leaves_no_temporary_file() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("admin-token");
         fs::write(&path, "left by a crash").unwrap();

@@ -1,4 +1,4 @@
-//! Functions that every process needs: clocks, secrets, signal handling, durable files and TLS.
+//! Utilities shared by all processes: clocks, secrets, signal handling, durable files and TLS.
 
 pub mod clock;
 pub mod files;

@@ -2,7 +2,7 @@
 //!
 //! It is not enough to check that a port is free, because another process may take it before the intended process does. Ports are therefore
 //! reserved in blocks. To reserve a block, a process listens on the block's first port for as long as it needs the addresses. All blocks
-//! are below the ports that the system uses for outgoing connections.
+//! are below the ephemeral port range.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -31,7 +31,7 @@ impl Claim {
         found.ok_or_else(|| io::Error::new(io::ErrorKind::AddrInUse, "no free loopback ports found"))
     }
 
-    /// Reserves one address until the calling process ends.
+    /// Reserves one address for the lifetime of the process.
     pub fn for_good() -> io::Result<SocketAddr> {
         let claim = Self::of(1)?;
         let address = claim.addresses[0];
@@ -55,7 +55,7 @@ impl Claim {
     }
 }
 
-/// Returns the lowest port that the system uses for outgoing connections.
+/// Returns the start of the ephemeral port range.
 fn lowest_outgoing_port() -> Option<u16> {
     let range = std::fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range").ok()?;
     range.split_whitespace().next()?.parse().ok()

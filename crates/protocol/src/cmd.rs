@@ -10,7 +10,7 @@ use brigade_types::{Epoch, InstructionId, Lane, Millis};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Wire", into = "Wire")]
 pub struct Cmd {
-    /// Instruction ID, `<idx>-<n>`. It stays the same when the instruction is sent again.
+    /// Instruction ID, `<idx>-<n>`. It stays the same when the instruction is resent.
     pub id: InstructionId,
     /// Boot ID of the target device. After a reboot, the device has a new boot ID and refuses the instruction.
     pub boot: u64,
@@ -79,7 +79,7 @@ pub struct Attempt {
     pub att: u32,
 }
 
-/// Content of a `task.start`.
+/// Payload of a `task.start` instruction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskStart {
     pub attempt: Attempt,
@@ -137,7 +137,7 @@ pub struct Setting {
     /// Heartbeat interval in milliseconds, from 50 to 10,000.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hb_ms: Option<Millis>,
-    /// How long a task accepted with `after` may still start after its last lease has ended. At most 600,000 ms.
+    /// Grace period for starting a task with an `after` condition once its last lease expires. At most 600,000 ms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub orphan_ms: Option<Millis>,
 }

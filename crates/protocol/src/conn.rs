@@ -1,19 +1,20 @@
-//! `conn` (whether a device is connected) and `ctl/leader` (which node is in charge): the two retained messages that are also used as will
-//! messages.
+//! Presence messages: `conn` reports whether a device is connected, and `ctl/leader` announces the node in charge. Both are retained, and
+//! both also serve as MQTT will messages.
 
 use serde::{Deserialize, Serialize};
 
 use super::id::boot;
 use brigade_types::{Epoch, NodeId};
 
-/// `conn`: connection status of a device, sent after connecting, before a deliberate disconnect, and by the broker as the will message.
+/// `conn`: connection status of a device. The device sends it after connecting and before a graceful disconnect. The broker sends it as
+/// the will message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conn {
     /// Boot ID, chosen at random at power-up.
     #[serde(with = "boot")]
     pub boot: u64,
-    /// Number of this connection, counted since the device booted. The will message has the same number, so receivers can ignore an old
-    /// will that arrives after a newer ONLINE.
+    /// Connection counter, reset at boot. The will message carries the same number, so receivers can ignore a stale will that arrives
+    /// after a newer ONLINE.
     pub n: u64,
     pub st: ConnState,
 }
@@ -24,7 +25,7 @@ pub struct Conn {
 pub enum ConnState {
     /// Connected.
     Online,
-    /// Disconnected deliberately.
+    /// Disconnected gracefully.
     Offline,
     /// Connection lost. The broker publishes this status as the will message.
     Lost,

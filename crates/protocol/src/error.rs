@@ -8,7 +8,7 @@ pub enum Error {
     /// The topic does not belong to `brigade/v1/…`.
     #[error("{topic:?} is not a brigade/v1 topic")]
     Topic {
-        /// The first characters of the topic.
+        /// The topic, truncated to 200 characters.
         topic: String,
     },
     /// The payload exceeds the size limit of its leaf.

@@ -1,12 +1,12 @@
-//! The protocol between a kitchen and the main backend: one request and one answer, whichever side opens the connection.
+//! The protocol between a kitchen and the main backend: one request and one response, whichever side opens the connection.
 //!
 //! The kitchen's `ExchangeRequest` lists the orders it holds, their outcomes and its status. The backend's `ExchangeAnswer` lists new
-//! assignments, revoked orders and acknowledged positions. In pull mode, the kitchen POSTs the request and receives the answer. In poll
-//! mode, the backend GETs the request from the kitchen's leader and PUTs the answer. docs/orders/backend.md specifies the protocol.
+//! assignments, revoked orders and acknowledged positions. In pull mode, the kitchen POSTs the request and receives the response. In poll
+//! mode, the backend GETs the request from the kitchen's leader and PUTs the response. See docs/orders/backend.md.
 //!
-//! Both sides repeat a message until it is acknowledged, and ignore duplicates. A lost, repeated or late exchange therefore does no harm.
-//! Leases start at `as_of`, the time on the kitchen's own clock when it wrote the request, so the clocks of different machines are never
-//! compared.
+//! Both sides resend a message until it is acknowledged, and ignore duplicates. A lost, duplicated or delayed exchange is therefore
+//! harmless. Leases start at `as_of`, the time on the kitchen's own clock when it wrote the request, so the clocks of different machines
+//! are never compared.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use super::Id;
 /// Version of the exchange protocol.
 pub const EXCHANGE_VERSION: u8 = 1;
 
-/// Maximum number of outcomes, and maximum number of log lines, in one request. The remaining ones are sent in the next request.
+/// Per-request limit, applied separately to outcomes and log lines. Any remainder is sent in the next request.
 pub const EXCHANGE_ITEMS_MAX: usize = 500;
 
 /// Request from a kitchen to the backend.
@@ -37,7 +37,7 @@ pub struct ExchangeRequest {
     /// All open backend orders in this kitchen.
     #[serde(default)]
     pub held: Vec<Held>,
-    /// Number of the first unacknowledged outcome. If there are none, the number that the next outcome will have.
+    /// Sequence number of the first unacknowledged outcome, or of the next outcome if none are pending.
     pub first: u64,
     /// Unacknowledged outcomes, starting with number `first`, without gaps; at most 500.
     #[serde(default)]
@@ -51,7 +51,7 @@ pub struct ExchangeRequest {
     /// Version of the backend's configuration that the kitchen uses; 0 if it has none yet.
     #[serde(default)]
     pub configuration: u64,
-    /// Reason why the kitchen rejected part of this configuration, if it did.
+    /// Reason for rejecting part of the configuration, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration_refused: Option<String>,
 }
@@ -68,7 +68,7 @@ pub struct Held {
 /// An event that the kitchen must report to the backend. Outcomes are numbered without gaps and delivered in order, at least once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Outcome {
-    /// Number within the series, starting at 1.
+    /// Sequence number within the series, starting at 1.
     pub number: u64,
     /// Wall-clock time in the kitchen, in milliseconds since 1970. Informational only.
     pub wall: u64,
@@ -104,7 +104,7 @@ pub enum News {
         device: Id,
         /// Number of failures.
         failures: u32,
-        /// Period in which the failures happened, in milliseconds.
+        /// Time window in which the failures occurred, in milliseconds.
         #[schema(value_type = u64)]
         within_ms: Millis,
     },
@@ -172,7 +172,7 @@ pub struct Report {
     /// For each recipe, the estimated time until a newly ordered pizza would be ready. Recipes that are not listed can't currently be
     /// ordered from this kitchen.
     pub quotes: BTreeMap<Id, QuoteMs>,
-    /// Number of questions waiting for a person's answer.
+    /// Number of unresolved incidents.
     pub open_incidents: u64,
     /// Number of outcomes that the backend has not acknowledged.
     pub feed_waiting: u64,
@@ -187,13 +187,13 @@ pub struct Report {
 /// Capacity of a stage: its number of robots, oven slots or camera views.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UpOf {
-    /// Number of available ones, including those that are busy.
+    /// Number of available units, including busy ones.
     pub up: u32,
-    /// Total number, including those that are not available.
+    /// Total number of units, including unavailable ones.
     pub of: u32,
 }
 
-/// Estimated time until something is ready, in milliseconds from now.
+/// Estimated time to completion, in milliseconds from now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct QuoteMs {
     /// Median: the actual time is shorter in 50% of cases.
@@ -224,7 +224,7 @@ pub struct LogLine {
     pub text: String,
 }
 
-/// The backend's answer to a kitchen.
+/// The backend's response to a kitchen.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ExchangeAnswer {
     /// Protocol version: 1.
@@ -236,7 +236,7 @@ pub struct ExchangeAnswer {
     /// `assignments`.
     #[schema(value_type = u64)]
     pub lease_ms: Millis,
-    /// Number of the last outcome that the backend has stored.
+    /// Sequence number of the last outcome that the backend has stored.
     pub acknowledged: u64,
     /// Index of the last log line that the backend has stored; omitted if the request contained no log lines.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -26,7 +26,7 @@ pub struct Facts {
     /// Heartbeat interval, in milliseconds.
     #[serde(default = "hb_ms_default")]
     pub hb_ms: Millis,
-    /// How long a task accepted with `after` may still start after its last lease has ended, in milliseconds.
+    /// Grace period for starting a task with an `after` condition once its last lease expires, in milliseconds.
     #[serde(default = "orphan_ms_default")]
     pub orphan_ms: Millis,
     /// Cameras: stages that the camera can inspect (`prep`, `bake`, `finish`).

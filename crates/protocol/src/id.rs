@@ -1,4 +1,4 @@
-//! Names in messages: IDs (`Id`), and names of actions, including unknown ones (`Act`).
+//! Identifiers (`Id`) and action names (`Act`) used in messages. Unknown action names are preserved.
 //!
 //! Devices treat the IDs of tasks, pizzas and recipes as opaque. Only the kitchen interprets them.
 
@@ -20,7 +20,6 @@ use brigade_types::{Action, DeviceId};
 pub struct Id(Arc<str>);
 
 impl Id {
-    /// Returns the ID as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }

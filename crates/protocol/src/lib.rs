@@ -1,8 +1,8 @@
 //! The device protocol, version 1: types for topics and payloads, with `encode` and `decode`.
 //!
 //! Controllers (`leader`), devices (`device`) and tools share this crate. It does no I/O, reads no clock and never panics on malformed
-//! input. Unknown fields are ignored. Unknown `op`s and actions are preserved, so that a device can refuse them. docs/devices/protocol.md
-//! specifies the protocol; tests/golden/protocol/ contains an example of every message.
+//! input. Unknown fields are ignored. Unknown `op`s and actions are preserved, so that a device can refuse them. See
+//! docs/devices/protocol.md for the specification, and tests/golden/protocol/ for an example of every message.
 
 mod cmd;
 mod conn;
@@ -40,7 +40,7 @@ pub const VERSION: u8 = 1;
 /// Duration of a start lease, in milliseconds. The device and the controller both rely on it.
 pub const LEASE_MS: Millis = 3_000;
 
-/// Default value of `orphan_ms`: how long a task accepted with `after` may still start after its last lease has ended, in milliseconds.
+/// Default `orphan_ms`: the grace period for starting a task with an `after` condition once its last lease expires.
 pub const ORPHAN_MS: Millis = 10_000;
 
 /// Default heartbeat interval, in milliseconds, for devices whose facts don't specify one.

@@ -18,7 +18,7 @@ pub struct Params {
     /// Oven to load, unload or clear (`load`, `unload`, `discard`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oven: Option<DeviceId>,
-    /// Slot of this oven (`load`, `unload`, `discard`), or place on the shelf (`shelve`).
+    /// Oven slot (`load`, `unload`, `discard`), or shelf position (`shelve`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slot: Option<Lane>,
     /// How long the pizza may stay in the slot after the bake, in milliseconds (`bake`).
@@ -30,7 +30,7 @@ pub struct Params {
     /// Device that holds the pizza (`inspect`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub station: Option<DeviceId>,
-    /// Lane of this device (`inspect`).
+    /// Lane of `station` that holds the pizza (`inspect`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lane: Option<Lane>,
     /// Stage to inspect: `prep`, `bake` or `finish` (`inspect`).

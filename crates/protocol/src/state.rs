@@ -27,7 +27,7 @@ pub struct State {
     /// Operating mode: whether the controller or a person is allowed to move the device.
     pub mode: Mode,
     pub cond: Condition,
-    /// True from when an emergency stop is pressed until it is reset.
+    /// True while the emergency stop is engaged; cleared on reset.
     pub estop: bool,
     /// Highest epoch that the device has seen.
     pub fence: Fence,
@@ -102,7 +102,7 @@ pub struct InstructionResult {
     pub res: CommandResult,
 }
 
-/// A current error of the device.
+/// An active device error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fault {
     /// Error code: OVERDUE, OVER_TEMPERATURE, …
@@ -120,9 +120,9 @@ pub struct Fault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Level {
-    /// The device continues.
+    /// The device keeps operating.
     Warning,
-    /// The device continues, but a person should check it soon.
+    /// The device keeps operating, but needs attention soon.
     Urgent,
     /// The task can't continue.
     Critical,

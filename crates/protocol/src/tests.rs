@@ -150,7 +150,7 @@ fn verdict_is_unsure_if_observation_has_no_pizza_id() {
     assert_eq!(seen.verdict(), Verdict::Unsure);
 }
 
-/// Generates messages from the examples, with random bytes replaced, inserted, removed or repeated.
+/// Generates corrupted example messages by randomly replacing, inserting, truncating or duplicating bytes.
 fn mutated() -> impl Strategy<Value = Vec<u8>> {
     let count = examples::all().len();
     (0..count, proptest::collection::vec((any::<usize>(), any::<u8>(), 0..4u8), 0..6)).prop_map(|(which, edits)| {

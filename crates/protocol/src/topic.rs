@@ -30,7 +30,7 @@ pub enum Leaf {
 }
 
 impl Leaf {
-    /// Leaves of a device's own topics.
+    /// Leaves of the per-device topics.
     pub const OF_DEVICE: [Self; 7] =
         [Self::Conn, Self::Facts, Self::State, Self::Hb, Self::Obs, Self::Lease, Self::Cmd];
 

@@ -1,5 +1,5 @@
-//! The archive contains closed orders, food-safety records and the audit log. This module provides the view that is
-//! used while entries are being applied, and pages of rows for readers.
+//! The archive contains closed orders, food-safety records and the audit log. This module provides an overlay for applying entries, and
+//! paginated reads.
 //!
 //! Rows change only through log entries, so all replicas store the same archive. At most one batch of rows is in memory.
 
@@ -19,7 +19,8 @@ pub type ArchiveRow = (Vec<u8>, Vec<u8>);
 pub(crate) struct Overlay<'a> {
     store: &'a Store,
     rows: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
-    /// The error of a failed read. `Archive::get` and `next` can't return errors, so the error is kept here, and checked before anything is written.
+    /// Deferred read error. `Archive::get` and `next` can't return errors, so the error is kept here, and checked before anything is
+    /// written.
     failed: RefCell<Option<io::Error>>,
 }
 
@@ -68,7 +69,7 @@ impl Archive for Overlay<'_> {
 }
 
 impl Overlay<'_> {
-    /// Returns the first row in the database after a key.
+    /// Returns the first stored row whose key is greater than `after`.
     fn stored_next(&self, after: &[u8]) -> Option<ArchiveRow> {
         page(self.store, Some(after), 1).map(|rows| rows.into_iter().next()).unwrap_or_else(|error| {
             self.failed.replace(Some(error));

@@ -23,12 +23,12 @@ use rustix::time::{ClockId, clock_gettime};
 use brigade_kitchen::Millis;
 use brigade_net::clock::boottime_ms;
 
-/// A replicated time, and what this machine's clock showed when that time was learned.
+/// Pairs a replicated time with the local clock reading taken when it was received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Anchor {
     /// The replicated time, in milliseconds.
     pub at: Millis,
-    /// What this machine's clock (CLOCK_BOOTTIME) showed when `at` was learned, in milliseconds.
+    /// Local clock reading (CLOCK_BOOTTIME) that corresponds to `at`, in milliseconds.
     pub boottime_ms: u64,
     /// True if this process knows that time was measured without interruption up to `at`.
     pub measured: bool,
@@ -40,7 +40,7 @@ impl Anchor {
         self.at_boottime(boottime_ms())
     }
 
-    /// Returns the replicated time at which this machine's clock shows `boottime_ms`.
+    /// Converts the local clock reading `boottime_ms` to replicated time.
     pub fn at_boottime(&self, boottime_ms: u64) -> Millis {
         self.at + boottime_ms.saturating_sub(self.boottime_ms)
     }
@@ -53,10 +53,10 @@ const RECENT_MS: u64 = 5_000;
 /// Longest typical message delay, in milliseconds.
 const MESSAGE_DELAY_MS: u64 = 100;
 
-/// Maximum drift between two clocks: the elapsed time divided by this number, or 1%. Real clocks drift far less.
+/// Divisor for the drift bound: two clocks may diverge by 1% of the elapsed time. Real clocks drift far less.
 const DRIFT: u64 = 100;
 
-/// The node whose clock provided the timestamp of the last applied entry.
+/// Identifies the node that timestamped the last applied entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stamp {
     /// This node. Its clock is the reference.
@@ -78,7 +78,7 @@ pub struct ReplicatedClock {
 }
 
 impl ReplicatedClock {
-    /// Creates the clock when the process starts. The clock continues from `at`, because it is unknown for how long no replica was running.
+    /// Creates the clock when the process starts. The clock continues from `at`, because the cluster's downtime is unknown.
     pub fn at_start(at: Millis, boottime_ms: u64) -> Self {
         Self { anchor: Anchor { at, boottime_ms, measured: false }, has_leader_time: false }
     }
@@ -127,7 +127,7 @@ impl ReplicatedClock {
         self.anchor.measured = measured;
     }
 
-    /// Returns true if this clock is ahead of `at` by no more than clock drift and the delay of one message can explain.
+    /// Returns true if this clock's lead over `at` is within the drift bound plus one message delay.
     fn is_drift(&self, at: Millis, boottime_ms: u64) -> bool {
         let span_ms = boottime_ms.saturating_sub(self.anchor.boottime_ms);
         self.anchor.at_boottime(boottime_ms).saturating_sub(at) <= span_ms / DRIFT + MESSAGE_DELAY_MS
@@ -142,11 +142,11 @@ pub(crate) struct SleepGuard(Mutex<Sleep>);
 struct Sleep {
     /// CLOCK_BOOTTIME minus CLOCK_MONOTONIC. While the machine is asleep, the difference increases.
     offset_ms: i64,
-    /// The age of any moment before this one is unknown.
+    /// When the last sleep was detected. The age of any earlier instant is unknown.
     void_before: Option<Instant>,
 }
 
-/// Changes in the offset of up to this many milliseconds are ignored, because the two clocks can't be read at the same instant.
+/// Offset changes within this tolerance are ignored, because the two clocks can't be read atomically.
 const TOLERANCE_MS: i64 = 10;
 
 impl Default for SleepGuard {
@@ -190,7 +190,7 @@ fn monotonic_ms() -> u64 {
 mod tests {
     use super::*;
 
-    /// Returns a clock that showed 1,000 when the machine's clock showed 5,000.
+    /// Returns a clock that reads 1,000 at local time 5,000.
     fn clock() -> ReplicatedClock {
         ReplicatedClock::at_start(1_000, 5_000)
     }
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn commit_delay_does_not_slow_clock_of_proposer() {
+    fn commit_latency_does_not_slow_proposer_clock() {
         let mut clock = clock();
         // One entry per millisecond for one second, each applied 20 ms after it was proposed.
         for made in 5_000..6_000 {
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn follower_with_fast_clock_does_not_get_ahead_of_leader() {
+    fn fast_follower_clock_stays_close_to_leader() {
         let mut clock = clock();
         // Simulates one hour. This machine's clock runs 1% fast. Entries arrive after 4 to 9 ms. Out of every 100 s, no entries arrive for 30 s.
         for second in (1..=3_600u64).filter(|second| second % 100 < 70) {
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn time_is_unmeasured_from_old_take_charge_entry_until_next_heartbeat() {
+    fn stale_takeover_entry_clears_measured_until_next_heartbeat() {
         let mut clock = clock();
         clock.leader_sends_its_time();
         clock.follow_leader_time(60_000, 6_000);
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn age_of_moment_before_sleep_is_unknown() {
+    fn sleep_invalidates_earlier_instants() {
         let guard = SleepGuard::default();
         let before = Instant::now();
         assert!(guard.age(before).is_some());

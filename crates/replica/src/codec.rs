@@ -18,7 +18,7 @@ pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Returns the length of the encoded record, without creating it.
+/// Returns the length of the encoded record, without allocating it.
 pub(crate) fn encoded_len<T: Serialize>(value: &T) -> usize {
     let mut count = Count(1);
     rmp_serde::encode::write_named(&mut count, value).expect("records contain only types that MessagePack supports");

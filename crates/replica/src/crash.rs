@@ -25,21 +25,21 @@ use super::network::PeerExit;
 use super::node::{Inner, RaftNode};
 use super::types::Peer;
 
-/// Pause before the next request to a leader that was unreachable or is shutting down.
+/// Delay before reconnecting to a leader that was unreachable or is shutting down.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 /// A process is considered alive if it accepts a connection within this time, and then keeps the connection open for
 /// the same time. The operating system still accepts connections to a dying process, but closes them a moment later.
 const ALIVE_LIMIT: Duration = Duration::from_millis(50);
 
-/// Delay between the vote requests of one replica and those of the next. Simultaneous requests could split the vote. A
-/// replica does not wait if it has rejected a candidate whose log is behind its own.
+/// Staggers the replicas' vote requests to avoid a split vote. A replica does not wait if it has rejected a candidate whose
+/// log is behind its own.
 const TURN_DELAY: Duration = Duration::from_millis(50);
 
-/// Pause between two attempts to be elected. The other replicas may notice the crash a moment later.
+/// Delay between election attempts. The other replicas may notice the crash a moment later.
 const TRY_PAUSE: Duration = Duration::from_millis(10);
 
-/// Maximum number of these attempts. If all of them fail, the replicas wait for the election timeout.
+/// Maximum number of election attempts. If all of them fail, the replicas wait for the election timeout.
 const TRIES: u32 = 20;
 
 pub(super) fn watch(inner: &Arc<Inner>) {
@@ -96,8 +96,8 @@ impl RaftNode {
         self.candidate_rejected().notify_waiters();
     }
 
-    /// Stops respecting the lease of a dead leader, and asks for votes when it is this node's turn. Returns once `dead`
-    /// is no longer considered the leader, or after `TRIES` attempts.
+    /// Expires a dead leader's lease, waits for this node's turn, and campaigns. Returns once `dead` is no longer
+    /// considered the leader, or after `TRIES` attempts.
     pub async fn replace_dead_leader(&self, dead: NodeId) {
         tracing::info!("The process of the leader, node {dead}, has ended. Another replica is taking over");
         let Ok(vote) = self.raft().with_raft_state(|state| *state.vote_ref()).await else { return };
@@ -120,8 +120,7 @@ impl RaftNode {
         }
     }
 
-    /// Returns how many other nodes ask for votes before this one. Returns None if this node must not ask for votes,
-    /// because it is sidelined or is not a voter.
+    /// Returns this node's position in the campaign order, or None if it is sidelined or not a voter.
     fn turn_after(&self, dead: NodeId) -> Option<u32> {
         let metrics = self.metrics();
         let eligible =

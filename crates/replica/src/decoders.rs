@@ -1,5 +1,5 @@
-//! Passes random and mutated input to the decoders for data from peers and from disk: Raft messages, log entries,
-//! votes, the identity file and snapshot files. tests/decoders/ describes the requirements for every decoder.
+//! Fuzzes the decoders for peer and disk data: Raft messages, log entries, votes, the identity file and snapshot files. See
+//! tests/decoders/ for the requirements on every decoder.
 
 use std::fs::File;
 use std::io;

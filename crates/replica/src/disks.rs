@@ -29,8 +29,8 @@ use super::store::{Store, key};
 use super::types::Vote;
 use super::wire::Refused;
 
-/// Requests can overtake each other, so the version number in a request may be too low by up to this much.
-const OVERTAKEN_MAX: u64 = 16;
+/// Maximum amount by which a request's version number may lag, since requests can arrive out of order.
+const EDITION_LAG_MAX: u64 = 16;
 
 /// The identity that this replica sends to its peers.
 #[derive(Debug)]
@@ -58,7 +58,7 @@ struct Known {
     lineage: String,
     /// Nodes that were rejected because of their lineage. Each of them is logged only once.
     strangers: BTreeSet<NodeId>,
-    /// For each node, the term of its last acknowledgement to this leader, and the highest index that it acknowledged in that term.
+    /// Latest acknowledgement from each node to this leader, as (term, highest index in that term).
     acknowledged: BTreeMap<NodeId, (u64, u64)>,
 }
 
@@ -92,8 +92,8 @@ impl Disks {
         self.known().lineage.clone()
     }
 
-    /// Accepts requests only from replicas whose log was created by the same restore, because other logs may contain
-    /// entries that ours lacks. An empty replica adopts the lineage of its first caller.
+    /// Rejects requests from replicas with a different lineage, because their logs may contain entries that ours lacks. An empty replica
+    /// adopts the lineage of its first caller.
     pub fn admit_lineage(&self, node: NodeId, theirs: &str) -> Result<(), Refused> {
         let mut known = self.known();
         if known.lineage == theirs {
@@ -115,7 +115,7 @@ impl Disks {
     /// Accepts a request only if the node's disk ID and version number are consistent with its earlier requests.
     pub fn check_request(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
         let seen = self.edition_of(node);
-        if edition + OVERTAKEN_MAX < seen {
+        if edition + EDITION_LAG_MAX < seen {
             return Err(Refused::OldCopy { node, edition, seen });
         }
         self.check_response(node, disk, edition)

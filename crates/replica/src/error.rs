@@ -1,5 +1,4 @@
-//! The errors that a replica returns: at startup, and for writes, reads, leadership transfers, membership changes and
-//! events. If the operator can fix the cause, the message says how.
+//! Error types of a replica. If the operator can fix the cause, the message says how.
 
 use std::path::PathBuf;
 
@@ -49,7 +48,7 @@ pub enum Error {
         /// The newest rules version that this replica may use.
         known: Rules,
     },
-    /// openraft did not start.
+    /// openraft failed to start.
     #[error("raft did not start: {0}")]
     Raft(String),
 }
@@ -102,7 +101,7 @@ pub enum ProposeError {
     /// This node still considers itself the leader, but no majority has responded to it recently. The command was not appended.
     #[error("too few replicas are responding to form a majority")]
     NoQuorum,
-    /// The time limit passed, or another leader's entry replaced this one. The command may or may not have been applied.
+    /// The proposal timed out, or another leader's entry replaced this one. The command may or may not have been applied.
     #[error("the outcome is unknown: the change may have been applied")]
     Unknown,
     /// The command is too large for the log. It was not appended.
@@ -144,7 +143,7 @@ pub enum ReadError {
     Stopped,
 }
 
-/// Why leadership was not handed over, or why it is unclear which node leads.
+/// Why a leadership transfer failed or could not be confirmed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransferError {
     /// Only the leader can hand over leadership.
@@ -167,10 +166,10 @@ pub enum TransferError {
     Stopped,
 }
 
-/// Why a change to the members, or to a node's maintenance status, failed.
+/// Why a membership or maintenance change failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MemberError {
-    /// Only the leader can change the members.
+    /// Only the leader can change the membership.
     #[error("this replica is not the leader")]
     NotLeader,
     /// The cluster would have no voters left.
@@ -193,8 +192,8 @@ pub enum MemberError {
     /// The change is invalid, or the affected node did not accept it.
     #[error("the change was rejected: {0}")]
     Refused(String),
-    /// The new replica did not catch up in time, or no majority confirmed the change in time. The change may still take
-    /// effect. It is safe to repeat the request.
+    /// The new replica did not catch up in time, or no majority confirmed the change in time. The change may still take effect. The request
+    /// is safe to retry.
     #[error("the change was not confirmed in time")]
     TimedOut,
     /// The replica is shutting down, or was stopped by an error.

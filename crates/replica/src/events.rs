@@ -17,7 +17,7 @@ use super::types::Observed;
 /// Minimum number of log indices that the ring covers.
 pub const RING_INDICES: u64 = 50_000;
 
-/// Number of log indices between two deletions of old events. Each deletion leaves one tombstone.
+/// Pruning interval, in log indices. Each pruning leaves one tombstone.
 const PRUNE_EVERY: u64 = 2_048;
 
 /// Adds an entry's events to its batch, and prunes the ring at regular intervals. Pruning depends only on the index, so
@@ -34,7 +34,7 @@ pub(crate) fn put(store: &Store, batch: &mut WriteBatch, observed: &Observed) {
     }
 }
 
-/// Empties the ring. From now on, it contains all events after index `floor`.
+/// Empties the ring and restarts it after index `floor`.
 pub(crate) fn clear(store: &Store, batch: &mut WriteBatch, floor: u64) {
     batch.delete_range_cf(store.cf(EVENTS), log_key(0), log_key(u64::MAX));
     store.put_meta(batch, key::EVENTS_FLOOR, &floor);

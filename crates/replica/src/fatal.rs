@@ -1,4 +1,4 @@
-//! Fail-stop: records the first error after which this replica must not continue.
+//! Fail-stop handling: records the replica's first fatal error.
 //!
 //! This module does not end the process. The program watches for the error and exits with `EXIT_CODE`. The error is
 //! never cleared, because a failed sync must not be retried.
@@ -34,7 +34,7 @@ impl Fatal {
         });
     }
 
-    /// Returns the reason, if there is one.
+    /// Returns the fatal error, if one has been raised.
     pub fn reason(&self) -> Option<Arc<str>> {
         self.0.borrow().clone()
     }

@@ -67,8 +67,8 @@ impl Site {
         site
     }
 
-    /// Returns the number of entries per second that `WRITERS` concurrent writers achieve. Measures until `span` has
-    /// passed or `is_over` returns true.
+    /// Returns the throughput of `WRITERS` concurrent writers, in entries per second. Measures until `span` has passed
+    /// or `is_over` returns true.
     async fn throughput(&self, span: Duration, is_over: impl Fn() -> bool) -> f64 {
         let (leader, began, done) = (self.leader().await, Instant::now(), Arc::new(AtomicU64::new(0)));
         let over = CancellationToken::new();
@@ -99,7 +99,7 @@ impl Site {
         self.dir.path().join(format!("node{id}"))
     }
 
-    /// Starts a node that is configured with the peers in `known`, and returns how long the start took.
+    /// Starts a node with the peers in `known`, and returns its startup time.
     async fn run(&mut self, id: NodeId, known: &[NodeId]) -> Duration {
         let peer = |id: &NodeId| (*id, Peer { peer: self.addresses[id].to_string(), api: String::new() });
         let mut options = Options::new("figures", id, self.dir(id), known.iter().map(peer).collect());
@@ -143,7 +143,7 @@ impl Site {
     }
 }
 
-/// Writes rows that are as long as real ones, and as hard to compress as text with IDs and times.
+/// Fills the archive with rows of realistic size that compress like text with IDs and timestamps.
 fn fill(dir: &Path) {
     let store = Store::open(&dir.join("db"), false, Fatal::default()).unwrap();
     let mut random = 1_u64;

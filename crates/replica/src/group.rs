@@ -24,7 +24,7 @@ pub(super) type Written = Result<WriteResponse<Types>, RaftError<Types, ClientWr
 #[derive(Default)]
 pub(super) struct Group {
     waiting: Mutex<Vec<(Proposal, oneshot::Sender<Written>)>>,
-    /// Locked while a group is being passed to openraft, so that the next group, from another thread, can't overtake it.
+    /// Held while a group is submitted to openraft, to keep groups from different threads in order.
     hand_over: tokio::sync::Mutex<()>,
 }
 
@@ -38,7 +38,7 @@ impl Group {
         written.await.unwrap_or(Err(RaftError::Fatal(Fatal::Stopped)))
     }
 
-    /// Adds a proposal to the group. Returns true if it is the first one. Its caller must then send the group.
+    /// Adds a proposal to the group. Returns true if the group was empty, in which case the caller must send it.
     fn join(&self, proposal: Proposal, done: oneshot::Sender<Written>) -> bool {
         let mut waiting = self.waiting.lock();
         waiting.push((proposal, done));
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn only_caller_of_first_proposal_must_send_group() {
+    fn join_returns_true_only_for_first_proposal() {
         let (group, done) = (Group::default(), || oneshot::channel().0);
         assert!(group.join(proposal(), done()));
         assert!(!group.join(proposal(), done()));

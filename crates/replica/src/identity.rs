@@ -66,7 +66,7 @@ pub struct Identity {
     pub edition: u64,
 }
 
-/// Content of the database that is compared with the identity file.
+/// Database values to check against the identity file.
 #[derive(Clone, Debug)]
 pub(crate) struct DatabaseContent {
     pub disk: Option<String>,
@@ -83,13 +83,13 @@ pub enum Error {
          with the ID and cluster that the directory was created for"
     )]
     Foreign { cluster: String, node: NodeId },
-    /// The database is gone.
+    /// The database is missing.
     #[error(
         "the database is gone from a data directory that was already in use: put it back, or take node {node} out \
          of the cluster, empty the directory and let it join under a new node ID"
     )]
     DatabaseGone { node: NodeId },
-    /// The identity file is gone.
+    /// The identity file is missing.
     #[error(
         "{FILE} is gone but a database is present: put the file back, or take this replica out of the cluster, empty the \
          directory and let it join under a new node ID"
@@ -215,7 +215,7 @@ impl IdentityFile {
         self.edition.clone()
     }
 
-    /// Changes the content. The new file is on disk under its final name when this returns.
+    /// Applies `change` and rewrites the file atomically. The update is durable when this returns.
     pub fn update(&mut self, change: impl FnOnce(&mut Identity)) -> io::Result<()> {
         let before = self.identity.clone();
         change(&mut self.identity);
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn used_directory_keeps_its_identity() {
+    fn identity_persists_and_is_checked_on_reopen() {
         let dir = tempfile::tempdir().unwrap();
         let mut file = IdentityFile::open(dir.path(), false, "c", 1).unwrap();
         file.update(|identity| identity.fresh = false).unwrap();
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn interrupted_first_start_can_be_repeated() {
+    fn interrupted_first_start_can_be_retried() {
         let dir = tempfile::tempdir().unwrap();
         let first = IdentityFile::open(dir.path(), false, "c", 1).unwrap();
         let again = IdentityFile::open(dir.path(), false, "c", 1).unwrap();

@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn start_fails_if_snapshot_of_interrupted_installation_is_damaged() {
+    fn resuming_install_fails_if_snapshot_is_corrupt() {
         let dir = tempfile::tempdir().unwrap();
         let (_store, shelf) = opened(dir.path());
         let name = add_snapshot(&shelf, &numbered(0..10, "new"), &vec![]);
@@ -206,7 +206,7 @@ mod tests {
 
     #[test]
     #[ignore = "benchmark: run it alone, with --nocapture"]
-    fn reading_large_archive_needs_less_than_100_mb_of_memory() {
+    fn large_archive_scan_uses_under_100_mb() {
         let dir = tempfile::tempdir().unwrap();
         let (store, shelf) = opened(dir.path());
         for chunk in 0..100 {

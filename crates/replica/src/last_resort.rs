@@ -1,8 +1,8 @@
 //! Lets a sidelined node become the leader as a last resort, and hand over leadership as soon as possible.
 //!
-//! If the leader dies, the witness may be the only running node that has stored the last entry. The other nodes can't
-//! be elected without that entry, and only the witness can supply it. The witness therefore leads briefly, without
-//! taking charge. Before it campaigns, it gives the others enough time to elect one of themselves.
+//! If the leader dies, the witness may be the only running node that has stored the last entry. The other nodes can't be elected without
+//! that entry, and only the witness can supply it. The witness therefore leads briefly, without taking charge. Before it campaigns, it
+//! gives the others enough time to elect a leader.
 //!
 //! The campaign task runs on every node, but does nothing unless the node is sidelined. The controller's `leader` module calls `hand_back`.
 
@@ -19,7 +19,7 @@ use super::node::{Inner, RaftNode};
 use super::quorum;
 use super::sideline::Sideline;
 
-/// A sidelined node campaigns if there has been no leader for this many times the maximum election timeout.
+/// Number of maximum election timeouts that a sidelined node waits for a leader before campaigning.
 const ELECTIONS_MISSED: u32 = 3;
 
 /// How often a sidelined node checks whether there is a leader.
@@ -89,8 +89,8 @@ impl RaftNode {
         voters.filter(|id| self.sideline_of(*id).is_none()).collect()
     }
 
-    /// Hands leadership to a node that is allowed to take charge, provided that it has stored all entries that this
-    /// node had when it was elected. Called repeatedly while a sidelined node leads, never while a node is in charge.
+    /// Transfers leadership to an eligible node, if one has caught up to this node's election. Called repeatedly while a sidelined node
+    /// leads, never while a node is in charge.
     pub async fn hand_back(&self) {
         let Some(to) = self.find_successor() else { return };
         match self.transfer_leadership(Some(to)).await {
@@ -113,9 +113,8 @@ impl RaftNode {
         self.eligible_successors().into_iter().filter(is_from_this_term).max_by_key(|id| stored(id).map(|at| at.index))
     }
 
-    /// Returns how long ago this node last heard from a leader or granted a vote, or None if neither has happened since
-    /// it started. The leader in the status can't be used for this: without a majority, it still shows a dead leader
-    /// for a long time.
+    /// Returns how long ago this node last heard from a leader or granted a vote, or None if neither has happened since it started.
+    /// `Status::leader` is unsuitable here: without a majority, it stays stale long after the leader has died.
     pub async fn silence(&self) -> Option<Duration> {
         let heard = self.raft().with_raft_state(|state| state.vote_last_modified()).await;
         heard.ok().flatten().map(|at| at.elapsed())

@@ -1,4 +1,4 @@
-//! Starts and ends the maintenance of a node. An operator sends the request to the leader, which forwards it to the node.
+//! Puts a node into or out of maintenance. An operator sends the request to the leader, which forwards it to the node.
 //!
 //! The node itself stores the setting (`sideline`). The leader only ensures that another node can take charge.
 
@@ -10,7 +10,7 @@ use super::error::MemberError;
 use super::node::RaftNode;
 
 impl RaftNode {
-    /// Starts or ends the maintenance of a member, which may be this node. Called on the leader. Safe to repeat.
+    /// Turns maintenance on or off for a member, which may be this node. Called on the leader. Idempotent.
     pub async fn set_maintenance(&self, node: NodeId, on: bool) -> Result<(), MemberError> {
         if !self.is_leading() {
             return Err(MemberError::NotLeader);
@@ -30,7 +30,7 @@ impl RaftNode {
         response.map_err(|why| MemberError::Refused(format!("node {node} did not confirm the change: {why}")))
     }
 
-    /// Starts or ends the maintenance of this node. The change is on disk when this returns.
+    /// Turns maintenance on or off for this node. The change is durable when this returns.
     pub(crate) async fn set_own_maintenance(&self, on: bool) -> io::Result<()> {
         let node = self.clone();
         let kept = tokio::task::spawn_blocking(move || node.sidelines().set_maintenance(on)).await;

@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn zeros_extending_beyond_last_record_are_not_recognized_as_torn_record() {
+    fn record_is_not_torn_if_zeros_overrun_it() {
         let (mut bytes, _) = torn(20);
         bytes.push(0);
         assert_eq!(torn_at(&bytes), None, "the records that were lost may have been in use");

@@ -1,8 +1,7 @@
 //! Adds, replaces and removes replicas of a running cluster. Called on the leader, at an operator's request.
 //!
-//! A new replica first receives the log, and gets a vote once it has caught up. A node ID is never reused: a replica
-//! that has lost its disk is replaced by one with a new ID. A change starts only if enough voters are responding to
-//! complete it (`quorum`).
+//! A new replica first receives the log, and is promoted to voter once it has caught up. A node ID is never reused: a replica that has lost
+//! its disk is replaced by one with a new ID. A change starts only if enough voters are responding to complete it (`quorum`).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -31,7 +30,7 @@ impl RaftNode {
         self.metrics().membership_config.get_node(&node).is_some()
     }
 
-    /// Adds a new replica as a learner, waits until it has caught up, and gives it a vote. Safe to repeat.
+    /// Adds a new replica as a learner, waits until it has caught up, and promotes it to voter. Idempotent.
     pub async fn join(&self, node: NodeId, peer: Peer) -> Result<(), MemberError> {
         self.add_learner(node, peer).await?;
         let change = ChangeMembers::AddVoterIds(BTreeSet::from([node]));
@@ -39,9 +38,9 @@ impl RaftNode {
         self.change(change, true).await
     }
 
-    /// Replaces a replica, dead or alive, with a new one. The new replica starts as a learner. Once it has caught up, a
-    /// single change gives it a vote and removes the vote of the old replica, so the cluster never has fewer voters
-    /// than before. Safe to repeat at any point, even if the leader that started the change has died.
+    /// Replaces a replica, dead or alive, with a new one. The new replica starts as a learner. Once it has caught up, a single change
+    /// promotes it and removes the old voter, so the number of voters never drops. Safe to retry at any point, even if the leader that
+    /// started the change has died.
     pub async fn replace(&self, old: NodeId, new: NodeId, peer: Peer) -> Result<(), MemberError> {
         let members = self.metrics().membership_config;
         let (is_gone, is_voter) = (members.get_node(&old).is_none(), members.voter_ids().any(|id| id == new));
@@ -68,7 +67,7 @@ impl RaftNode {
         }
     }
 
-    /// Adds a learner, and waits until it has stored everything that the log currently contains.
+    /// Adds a learner, and waits until it has caught up to the current end of the log.
     async fn add_learner(&self, node: NodeId, peer: Peer) -> Result<(), MemberError> {
         let members = self.metrics().membership_config;
         let known = members.get_node(&node);
@@ -102,7 +101,8 @@ impl RaftNode {
         }
     }
 
-    /// Removes a replica: first its vote, then its membership. Succeeds immediately if the node is not a member. The leader can't remove itself.
+    /// Demotes a replica to learner, then removes it from the cluster. Succeeds immediately if the node is not a member. The leader can't
+    /// remove itself.
     pub async fn leave(&self, node: NodeId) -> Result<(), MemberError> {
         let members = self.metrics().membership_config;
         if members.voter_ids().eq([node]) {
@@ -119,7 +119,7 @@ impl RaftNode {
         self.change(ChangeMembers::RemoveNodes(BTreeSet::from([node])), true).await
     }
 
-    /// Returns what the set of voters will be after `change`.
+    /// Returns the voter set that would result from `change`.
     fn voters_after<T>(&self, change: impl FnOnce(&mut BTreeSet<NodeId>) -> T) -> BTreeSet<NodeId> {
         let members = self.metrics().membership_config;
         let mut voters = members.membership().get_joint_config().last().cloned().unwrap_or_default();
@@ -147,7 +147,7 @@ impl RaftNode {
         }
     }
 
-    /// Changes the members. If `retain` is set, a node that loses its vote remains a member, as a learner.
+    /// Changes the membership. If `retain` is set, removed voters stay on as learners.
     async fn change(&self, change: ChangeMembers<NodeId, Peer>, retain: bool) -> Result<(), MemberError> {
         let changed = timeout(self.options().propose_limit, self.raft().change_membership(change, retain)).await;
         changed.map_err(|_| MemberError::TimedOut)?.map(|_| ()).map_err(|e| self.member_error(e))

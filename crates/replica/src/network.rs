@@ -98,7 +98,7 @@ impl Network {
         self.to(target, peer, &self.heartbeats).wait_for_peer_exit().await
     }
 
-    /// Starts or ends the maintenance of another node.
+    /// Turns maintenance on or off for another node.
     pub async fn set_maintenance(
         &self,
         target: NodeId,
@@ -112,7 +112,7 @@ impl Network {
 
 fn client(dialer: &Dialer) -> reqwest::Result<Client> {
     let client = dialer.http().connect_timeout(Duration::from_millis(500));
-    // Must be shorter than the time for which the server keeps idle connections open.
+    // Must be shorter than the server's idle timeout.
     client.pool_idle_timeout(Duration::from_secs(60)).build()
 }
 

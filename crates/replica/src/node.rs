@@ -1,5 +1,5 @@
-//! The interface through which the other layers use a replica. The methods in this file start, read and stop the
-//! replica. Writes are in `propose`, and leadership transfers in `lead`.
+//! The public interface of a replica. The methods in this file start, read and stop the replica. Writes are in `propose`, and
+//! leadership transfers in `lead`.
 //!
 //! The public signatures don't contain any types from openraft or RocksDB. This module makes no decisions for the kitchen.
 
@@ -145,7 +145,7 @@ impl RaftNode {
         self.with_metrics(Status::of)
     }
 
-    /// Returns a receiver for the status. Every change wakes it, except a change in the age of the last acknowledgement.
+    /// Subscribes to status changes. A change in the age of the last acknowledgement alone does not wake the receiver.
     pub fn watch_status(&self) -> watch::Receiver<Status> {
         self.0.status.subscribe()
     }
@@ -188,7 +188,7 @@ impl RaftNode {
         self.anchor().measured
     }
 
-    /// Returns a receiver for the applied index, which is woken whenever the index increases.
+    /// Returns a receiver that tracks the applied index.
     pub fn applied_watch(&self) -> watch::Receiver<u64> {
         self.0.replica.applied()
     }
@@ -304,7 +304,7 @@ impl RaftNode {
         look(&self.0.raft.metrics().borrow_watched())
     }
 
-    /// Returns a copy of the metrics, for callers that need them for longer.
+    /// Clones the metrics, for callers that need to hold on to them.
     pub(crate) fn metrics(&self) -> RaftMetrics {
         self.with_metrics(RaftMetrics::clone)
     }

@@ -8,10 +8,10 @@ use brigade_kitchen::{Applied, Kitchen, Row, invariants};
 
 use super::codec::encode;
 
-/// Number of log indices between two digests of the whole state. Each digest of the whole state reads all rows.
+/// Interval between full-state digests, in log indices. Each one reads all rows.
 const STATE_EVERY: u64 = 64;
 
-/// A receiver of this replica's changes. Its methods must not block.
+/// A hook that is notified of this replica's state changes. Its methods must not block.
 pub trait Observer: Debug + Send + Sync {
     /// Called after kitchen entries have been applied and written.
     fn applied(&self, digests: &[Digest]);
@@ -29,7 +29,7 @@ pub struct Digest {
     pub change: u32,
     /// CRC-32 of the whole state after the entry. Set only if the index is a multiple of `STATE_EVERY`.
     pub state: Option<u32>,
-    /// The invariant that is violated after the entry has been applied, if any.
+    /// Invariant violation found after applying the entry, if any.
     pub broken: Option<String>,
 }
 

@@ -32,7 +32,7 @@ pub struct Options {
     /// Maximum time without a leader before an election, in milliseconds. After a message from the leader, followers
     /// don't vote for another node for this long.
     pub election_max_ms: u64,
-    /// Number of log entries between two snapshots.
+    /// Number of log entries between snapshots.
     pub snapshot_every: u64,
     /// Number of log entries kept after a snapshot, so that a replica that was briefly offline can catch up without a snapshot.
     pub log_keep: u64,
@@ -40,7 +40,7 @@ pub struct Options {
     pub propose_limit: Duration,
     /// Maximum size of a snapshot received from a peer, in bytes.
     pub snapshot_bytes_max: u64,
-    /// Free disk space, in bytes, below which the disk is considered nearly full.
+    /// Low disk space threshold, in bytes.
     pub free_min_bytes: u64,
     /// How to connect to other replicas, with or without TLS.
     pub dialer: Dialer,
@@ -112,7 +112,7 @@ impl Options {
         config.validate().map_err(|e| Error::Options(e.to_string()))
     }
 
-    /// Returns how long a peer may take to respond to an append request that contains entries. This is less than the election timeout.
+    /// Returns the timeout for append requests that carry entries. It is shorter than the election timeout.
     pub(crate) fn append_deadline(&self) -> Duration {
         Duration::from_millis(self.election_min_ms * 3 / 4)
     }

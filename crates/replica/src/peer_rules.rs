@@ -1,4 +1,4 @@
-//! The newest rules version that each replica supports. Replicas announce it in every request and response.
+//! Tracks the newest rules version that each replica supports. Replicas announce it in every request and response.
 //!
 //! These versions are kept only in memory, because they depend on the releases that the replicas are currently running.
 //! `leader::rules` decides when the kitchen switches to a newer rules version.

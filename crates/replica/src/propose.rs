@@ -35,9 +35,8 @@ impl Proposed {
     }
 }
 
-/// Initial pause between attempts to propose an entry while this leader is not ready yet, in milliseconds. It is short,
-/// because a newly elected leader is ready after one round trip and two syncs, and all devices are waiting for it.
-/// After `FAST_RETRIES` retries, the pause doubles each time.
+/// Initial backoff for proposals while this leader is not ready yet, in milliseconds. It is short, because a newly elected leader is ready
+/// after one round trip and two syncs, and all devices are waiting for it. After `FAST_RETRIES` retries, the backoff doubles each time.
 const RETRY_MS: u64 = 1;
 const FAST_RETRIES: u32 = 10;
 
@@ -66,7 +65,7 @@ impl RaftNode {
     /// Puts this node in charge: proposes `TakeCharge`, waits until it is applied on this node, and returns the epoch
     /// and the log index. Tries up to three times while this node leads, and waits up to `propose_limit` each time.
     pub async fn take_charge(&self, incarnation: u32) -> Result<(Epoch, u64), ProposeError> {
-        // Callers check this too. This check ensures that a sidelined node never takes charge by mistake.
+        // Callers check this too, but a sidelined node must never take charge by mistake.
         if self.sideline().is_some() {
             return Err(ProposeError::NotLeader { leader: None });
         }
@@ -152,9 +151,8 @@ impl RaftNode {
         known.or_else(|| self.leader()).filter(|leader| leader.node != self.node_id())
     }
 
-    /// Waits until this node has applied everything that was committed before this call. Returns the index for which it
-    /// waited. A majority must confirm that the leader has not been replaced, because a lease is not sufficient proof.
-    /// A follower asks the leader for the index.
+    /// Waits until this node has applied everything that was committed before this call. Returns the read index. A majority must confirm
+    /// that the leader has not been replaced, because a lease is not sufficient proof. A follower asks the leader for the index.
     pub async fn read_barrier(&self) -> Result<u64, ReadError> {
         let limit = Instant::now() + self.options().propose_limit;
         let index = match self.read_index().await {

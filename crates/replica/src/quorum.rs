@@ -28,8 +28,8 @@ impl RaftNode {
     }
 }
 
-/// How long a voter may take to respond to a request, and how old its last response may be before the voter is
-/// considered missing. The limit is generous, because a busy replica may be slow.
+/// Timeout for a voter's response. A voter that has been silent for longer is considered missing. The value is generous, because a
+/// busy replica may be slow.
 const RESPONSE_LIMIT: Duration = Duration::from_secs(1);
 
 /// Returns `RESPONSE_LIMIT`, or twice the maximum election timeout if that is longer.

@@ -1,4 +1,4 @@
-//! The state that openraft changes and the rest of the program reads: the kitchen, the applied index, events and the clock.
+//! State shared between openraft and the rest of the program: the kitchen, the applied index, events and the clock.
 //!
 //! Only `state_machine` changes this state, except for the clock, which `server` also sets from the leader's messages.
 //! A slow observer never delays the state machine. It misses events instead, and must read them from the ring later
@@ -93,7 +93,7 @@ impl Replica {
         self.clock.lock().anchor()
     }
 
-    /// Returns a receiver for the applied index, which is woken whenever the index increases.
+    /// Returns a receiver that tracks the applied index.
     pub fn applied(&self) -> watch::Receiver<u64> {
         self.applied.subscribe()
     }

@@ -26,7 +26,7 @@ use super::snapshot::SnapshotFile;
 use super::types::{Types, Vote};
 use super::wire::{self, Refused};
 
-/// Returns the routes for requests from peers. `stop` ends the responses of `alive`, which otherwise stay open.
+/// Returns the routes for requests from peers. Cancelling `stop` closes the long-lived `alive` responses.
 pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
     Router::new()
         .route(wire::APPEND, post(append))
@@ -57,7 +57,7 @@ impl IntoResponse for Refused {
     }
 }
 
-/// Rejects requests from another cluster or for another node. Once this replica must stop, rejects all requests.
+/// Rejects requests from another cluster or for another node. Rejects all requests after a fatal error.
 async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Response {
     let from = number(request.headers(), wire::FROM_HEADER);
     let admitted = admitted(&node, request.headers());
@@ -106,7 +106,7 @@ fn admitted(node: &RaftNode, headers: &HeaderMap) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Returns the number in a header, or 0 if there is none.
+/// Parses a numeric header. Returns 0 if it is missing or invalid.
 fn number(headers: &HeaderMap, name: &str) -> u64 {
     headers.get(name).and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0)
 }

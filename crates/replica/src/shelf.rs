@@ -1,9 +1,9 @@
 //! The snapshot directory. It contains the current snapshot, snapshots that are being written or received, and files
 //! left over from a crash.
 //!
-//! A file gets its final name only once it is complete and on disk (write, fsync, rename, fsync of the directory). The
-//! current snapshot is remembered in memory, because a directory listing can miss both the old and the new file while
-//! one is replacing the other. This module does not use the database.
+//! A file gets its final name only once it is complete and on disk (write, fsync, rename, fsync of the directory). The current
+//! snapshot is tracked in memory, because a directory listing can miss both the old and the new file while one is replacing
+//! the other. This module does not use the database.
 
 use std::fs::{self, File};
 use std::io;
@@ -121,7 +121,7 @@ impl Shelf {
         self.check_content(path)
     }
 
-    /// Checks only the beginning and the end of a file.
+    /// Checks only the file's header and end frame.
     fn check_outline(&self, path: &Path) -> io::Result<SnapshotMeta> {
         if path.extension().is_none_or(|e| e != SUFFIX) {
             return Err(io::Error::other("it is incomplete"));

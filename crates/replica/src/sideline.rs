@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use brigade_kitchen::NodeId;
 use brigade_net::files::sync_directory;
 
-/// A node is in maintenance as long as its data directory contains a file with this name.
+/// Name of the marker file in the data directory. The node is in maintenance while this file exists.
 const FILE: &str = "maintenance";
 
 /// Why a node must not take charge.
@@ -28,7 +28,7 @@ pub enum Sideline {
 }
 
 impl Sideline {
-    /// Returns the word that is used in headers and in the API.
+    /// Returns the name used in headers and in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Witness => "witness",
@@ -72,7 +72,7 @@ impl Sidelines {
         self.maintenance.subscribe()
     }
 
-    /// Starts or ends this node's maintenance. The change is on disk when this returns.
+    /// Turns maintenance on or off for this node. The change is durable when this returns.
     pub fn set_maintenance(&self, on: bool) -> io::Result<()> {
         let path = self.dir.join(FILE);
         if on {
@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn maintenance_survives_restart_and_witness_stays_witness() {
+    fn maintenance_survives_restart_and_never_overrides_witness_status() {
         let dir = tempfile::tempdir().unwrap();
         let node = Sidelines::load(2, false, dir.path().into());
         assert_eq!(node.own_status(), None);

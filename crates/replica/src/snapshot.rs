@@ -115,7 +115,7 @@ fn build(store: &Store, view: &View<'_>, shelf: &Shelf) -> Built {
     Ok(openraft::Snapshot { meta, snapshot: built })
 }
 
-/// Writes the whole content of a view as a snapshot.
+/// Writes all state and archive rows in `view` as a snapshot.
 pub(crate) fn write<W: Write>(store: &Store, view: &View<'_>, cluster: &str, to: W) -> io::Result<(SnapshotMeta, W)> {
     let (meta, rules) = (meta(store, view)?, rules(store, view)?);
     let mut writer = SnapshotWriter::new(to, cluster, &meta, rules)?;

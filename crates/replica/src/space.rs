@@ -10,13 +10,14 @@ use parking_lot::Mutex;
 
 use super::node::{Inner, RaftNode};
 
-/// How often the free space is checked, to log changes.
+/// Interval between background checks, which log when free space runs low or recovers.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// How long a result is reused if there is enough space. With thousands of orders per second, a check for each order would be wasteful.
-const KNOWN_FOR: Duration = Duration::from_millis(2);
+/// How long to cache a result that shows enough free space. With thousands of orders per second, a check for each order would be
+/// wasteful.
+const CACHE_TTL: Duration = Duration::from_millis(2);
 
-/// The result of the last check that was made for an order, and when it was made.
+/// Time and result of the last free-space check for an order.
 #[derive(Debug, Default)]
 pub(super) struct LastSpaceCheck(Mutex<Option<(Instant, Space)>>);
 
@@ -37,11 +38,11 @@ impl Space {
 }
 
 impl RaftNode {
-    /// Returns the free space, to decide whether to accept an order. May reuse a result that is up to `KNOWN_FOR` old.
+    /// Returns the free space for order admission. The result may be cached for up to `CACHE_TTL`.
     pub fn space_for_an_order(&self) -> Space {
         let mut last = self.last_space_check().0.lock();
         match *last {
-            Some((at, found)) if !found.is_low() && at.elapsed() < KNOWN_FOR => found,
+            Some((at, found)) if !found.is_low() && at.elapsed() < CACHE_TTL => found,
             _ => last.insert((Instant::now(), self.space())).1,
         }
     }

@@ -56,7 +56,7 @@ struct Batch<'a> {
     digests: Vec<Digest>,
     applied: LogId,
     measured: bool,
-    /// The node whose clock provided the entries' timestamps. None while the batch contains only Raft's own entries, which have no timestamp.
+    /// The node that timestamped the entries. None while the batch contains only Raft's own entries, which have no timestamp.
     stamp: Option<Stamp>,
 }
 
@@ -199,7 +199,7 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Records which node's clock provided this entry's timestamp. If another node has taken charge in this batch, its clock remains the reference.
+    /// Records which node timestamped this entry. If another node has taken charge in this batch, its clock remains the reference.
     fn record_stamp(&mut self, entry: &Entry, own: bool, leaders_send_time: bool) {
         let stamp = match entry.command {
             _ if own => Stamp::Own,
@@ -254,7 +254,7 @@ impl RaftStateMachine<Types> for StateMachine {
         self.replica.change(|current| *current = kitchen);
         self.applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();
-        // It is unknown which node's clock is now the reference. That clock may be behind this node's clock.
+        // The reference clock is now unknown, and may be behind this node's clock.
         self.replica.update_clock(false, Stamp::NewCharge);
         self.replica.publish(meta.last_log_id.map_or(0, |id| id.index), []);
         Ok(())

@@ -28,9 +28,9 @@ pub enum Role {
     Learner,
     /// Receives the log and votes.
     Follower,
-    /// Asks for votes.
+    /// Is campaigning to become the leader.
     Candidate,
-    /// Was elected, as far as this replica knows.
+    /// Considers itself the leader.
     Leader,
     /// Has stopped.
     Stopped,
@@ -40,7 +40,7 @@ pub enum Role {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LeaderInfo {
     pub node: NodeId,
-    /// Address of its HTTP API.
+    /// Address of the leader's HTTP API.
     pub api: String,
 }
 
@@ -48,7 +48,7 @@ pub struct LeaderInfo {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Status {
     pub role: Role,
-    /// Raft's term.
+    /// Current Raft term.
     pub term: u64,
     /// The current leader, as far as this replica knows.
     pub leader: Option<LeaderInfo>,
@@ -66,7 +66,7 @@ pub struct Status {
     pub voters: BTreeMap<NodeId, String>,
     /// The learners, which do not vote (yet), and their addresses.
     pub learners: BTreeMap<NodeId, String>,
-    /// On the leader: milliseconds between the last acknowledgement by a majority and the creation of this status. Must not be used for leases.
+    /// On the leader: age of the last quorum acknowledgement when this status was captured, in milliseconds. Must not be used for leases.
     pub millis_since_quorum_ack: Option<u64>,
     /// On the leader: index of the last entry that each other member has stored.
     pub matched: BTreeMap<NodeId, Option<u64>>,

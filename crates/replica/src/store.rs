@@ -1,4 +1,4 @@
-//! The RocksDB database of a replica: column families, memory limits, and the records of `meta`.
+//! Wraps a replica's RocksDB database: sets up its column families and memory limits, and provides typed access to `meta`.
 //!
 //! All column families share one write-ahead log, so recovery always restores a prefix of everything written. Only
 //! `put_meta_synced` and `write_synced` sync their writes. The `writer` thread syncs the Raft log.
@@ -29,7 +29,7 @@ pub(crate) const EVENTS: &str = "events";
 
 const FAMILIES: [&str; 5] = [META, LOG, STATE, ARCHIVE, EVENTS];
 
-/// Keys of `meta`.
+/// Keys in the `meta` column family.
 pub(crate) mod key {
     pub const DISK: &str = "disk";
     pub const VOTE: &str = "vote";
@@ -93,26 +93,26 @@ impl Store {
         self.failing("read", self.db.get_cf(self.cf(cf), key))
     }
 
-    /// Reads a record of `meta`.
+    /// Reads a record from `meta`.
     pub fn meta<T: DeserializeOwned>(&self, key: &str) -> io::Result<Option<T>> {
         let bytes = self.get(META, key.as_bytes())?;
         let record = bytes.map(|b| codec::decode(&b)).transpose();
         self.fatal.check(&format!("record {key:?} of the database"), record)
     }
 
-    /// Adds a record of `meta` to a batch.
+    /// Adds a `meta` record to a batch.
     pub fn put_meta<T: Serialize>(&self, batch: &mut WriteBatch, key: &str, value: &T) {
         batch.put_cf(self.cf(META), key, codec::encode(value));
     }
 
-    /// Writes one record of `meta`, and waits until it is on disk.
+    /// Writes a `meta` record and syncs it to disk.
     pub fn put_meta_synced<T: Serialize>(&self, key: &str, value: &T) -> io::Result<()> {
         let mut batch = WriteBatch::default();
         self.put_meta(&mut batch, key, value);
         self.write_synced(batch)
     }
 
-    /// Writes a batch to memory and to the operating system's cache. The batch survives the death of the process, but not a power failure.
+    /// Writes a batch to memory and to the operating system's cache. The batch survives a process crash, but not a power failure.
     pub fn write(&self, batch: WriteBatch) -> io::Result<()> {
         self.failing("write", self.db.write(batch))
     }
@@ -160,7 +160,7 @@ fn families() -> [ColumnFamilyDescriptor; FAMILIES.len()] {
     FAMILIES.map(|name| ColumnFamilyDescriptor::new(name, family_options(name, &cache)))
 }
 
-/// Returns true if RocksDB did not open the database because its content is damaged.
+/// Returns true if the error indicates database corruption.
 pub(crate) fn is_damage(error: &io::Error) -> bool {
     let inner = error.get_ref().and_then(|inner| inner.downcast_ref::<rocksdb::Error>());
     inner.is_some_and(|error| error.kind() == rocksdb::ErrorKind::Corruption)
@@ -194,7 +194,7 @@ fn family_options(name: &str, cache: &Cache) -> Options {
     table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     if name == ARCHIVE {
-        // The ID of every new order is looked up here, and is almost never found. The filter makes it unnecessary to decompress a block for this.
+        // The ID of every new order is looked up here, and is almost never found. The Bloom filter avoids decompressing a block on a miss.
         table.set_bloom_filter(10.0, false);
     }
     let mut options = Options::default();

@@ -11,7 +11,7 @@ use super::types::LogEntry;
 
 /// Maximum number of entries kept in memory.
 const ENTRIES_MAX: usize = 1_024;
-/// Maximum total size of their records, in bytes.
+/// Maximum total encoded size of the entries kept in memory, in bytes.
 const BYTES_MAX: usize = 256 << 10;
 
 /// The last entries of the log, without gaps.
@@ -20,13 +20,13 @@ pub(crate) struct Tail(Mutex<Kept>);
 
 #[derive(Default)]
 struct Kept {
-    /// The entries, each with the length of its record.
+    /// The entries and their encoded sizes.
     entries: VecDeque<(LogEntry, usize)>,
     bytes: usize,
 }
 
 impl Tail {
-    /// Adds entries that were just written, each with the length of its record.
+    /// Appends newly written entries, given with their encoded sizes.
     pub fn push(&self, written: Vec<(LogEntry, usize)>) {
         let mut kept = self.kept();
         for (entry, bytes) in written {
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn number_and_size_of_entries_are_limited() {
+    fn tail_enforces_entry_and_byte_limits() {
         let tail = Tail::default();
         tail.push(entries(1..=5_000, 10));
         assert_eq!(read(&tail, 5_000 - ENTRIES_MAX as u64, 5_001), None);

@@ -28,9 +28,9 @@ pub(crate) type RaftMetrics = openraft::RaftMetrics<Types>;
 /// The addresses of a cluster member.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Peer {
-    /// `host:port` of its Raft server, for the other replicas.
+    /// `host:port` of the member's Raft server, for the other replicas.
     pub peer: String,
-    /// `host:port` (or URL) of its HTTP API, for clients that are redirected to the leader.
+    /// `host:port` (or URL) of the member's HTTP API, for clients that are redirected to the leader.
     pub api: String,
 }
 

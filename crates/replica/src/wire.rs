@@ -72,7 +72,7 @@ pub enum Refused {
         node: NodeId,
         /// The current version number of the node's identity file.
         edition: u64,
-        /// The highest version number that its peers have seen.
+        /// The highest version number that the node's peers have seen.
         seen: u64,
     },
     /// One of the two replicas was restored from a backup, and the other dates from before the restore.
@@ -92,10 +92,10 @@ pub enum Refused {
     /// A snapshot is damaged or too large.
     #[error("the snapshot was rejected: {why}")]
     BadSnapshot { why: String },
-    /// This node does not lead, or no majority confirmed that it does.
+    /// This node is not the leader, or could not confirm its leadership with a majority.
     #[error("this node can't confirm that it leads")]
     NoReadIndex,
-    /// The file that marks this node's maintenance can't be written.
+    /// The maintenance marker file can't be written.
     #[error("the maintenance file can't be written: {why}")]
     Unwritten { why: String },
     /// This replica has stopped.

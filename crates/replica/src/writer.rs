@@ -1,4 +1,5 @@
-//! The thread that syncs the Raft log. It takes all waiting jobs, syncs the write-ahead log once, and then reports the results of the jobs in order.
+//! The thread that syncs the Raft log. It drains the job queue, syncs the write-ahead log once, and then reports the results of the jobs in
+//! order.
 //!
 //! It never reports a result before the sync, and never retries a failed sync. It does not write log entries:
 //! `log_store` has already written them, so that they can be read and sent to followers while the disk is busy. After a
@@ -50,7 +51,7 @@ impl Writer {
 
     /// Adds a job to the next group. If the thread has ended, the job's callback is dropped, which openraft treats as an error.
     pub fn submit(&self, job: Job) {
-        // The thread ends before all senders have been dropped only if it panics, which is already fatal.
+        // Sending fails only if the thread has panicked, which is already fatal.
         let _ = self.jobs.send(job);
     }
 

@@ -1,5 +1,4 @@
-//! Reports from devices, in the form in which the kitchen stores them. Devices send them as `protocol::State`, which uses the
-//! same terms.
+//! Device reports as stored by the kitchen. The wire format is `protocol::State`, which uses the same terms.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,15 +8,15 @@ use super::ids::{Epoch, InstructionId, Lane, Millis, PizzaId};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Mode {
-    /// Only the controller.
+    /// The controller has full control.
     Automatic,
-    /// The controller, while a person helps.
+    /// The controller has control, with manual assistance.
     Intervened,
-    /// Only a person.
+    /// An operator has full control.
     Manual,
-    /// A technician.
+    /// A technician has control.
     Service,
-    /// No one yet: the device is starting.
+    /// The device is starting up and can't be controlled yet.
     Startup,
 }
 
@@ -25,7 +24,7 @@ pub enum Mode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Condition {
-    /// Ready, but has no work.
+    /// Ready and waiting for work.
     Idle,
     /// Working.
     Execute,
@@ -73,13 +72,13 @@ impl TaskState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum CommandResult {
-    /// Carried out. If it starts a task, the task has been accepted.
+    /// The instruction was executed. For a start instruction, this means that the task was accepted.
     Done,
-    /// Already received. It was not carried out again.
+    /// The instruction had already been received, and was not executed again.
     Duplicate,
-    /// Rejected: it was meant for an earlier boot of the device.
+    /// Rejected: the instruction was meant for an earlier boot of the device.
     StaleBoot,
-    /// Rejected: it came from a controller that is no longer in charge.
+    /// Rejected: the instruction came from a controller that is no longer in charge.
     StaleEpoch,
     /// Rejected: the device is not in AUTOMATIC mode, is stopped, or is on hold.
     RejectedMode,
@@ -87,7 +86,7 @@ pub enum CommandResult {
     RejectedBusy,
     /// Rejected: the operation or action is unknown.
     RejectedUnsupported,
-    /// Rejected: it could not be decoded, or its parameters are invalid.
+    /// Rejected: the instruction could not be decoded, or its parameters are invalid.
     RejectedInvalid,
     /// Rejected: an object is in the way.
     RejectedOccupied,
@@ -114,27 +113,27 @@ pub struct TaskId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Job {
-    /// Prepare it.
+    /// Prepare the pizza.
     Prep,
     /// Inspect the prepared pizza with a camera.
     InspectPrep,
-    /// Put it into the oven.
+    /// Put the pizza into the oven.
     Load,
-    /// Bake it.
+    /// Bake the pizza.
     Bake,
-    /// Take it out.
+    /// Take the pizza out of the oven.
     Unload,
     /// Inspect the baked pizza with a camera. This happens in the gripper, so it does not count towards the window.
     InspectBake,
-    /// Put it onto a shelf.
+    /// Put the pizza on a shelf.
     Shelve,
-    /// Take it from the shelf.
+    /// Take the pizza from the shelf.
     Fetch,
-    /// Slice and pack it.
+    /// Slice and pack the pizza.
     Finish,
     /// Inspect the finished pizza with a camera.
     InspectFinish,
-    /// Throw it away.
+    /// Throw the pizza away.
     Discard,
 }
 
@@ -227,7 +226,7 @@ impl From<TaskId> for String {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct AttemptId {
     pub task: TaskId,
-    /// Number of the attempt, starting at 1.
+    /// Attempt number, starting at 1.
     pub number: u32,
 }
 
@@ -262,14 +261,14 @@ pub struct TaskReport {
     pub ages: Option<Ages>,
 }
 
-/// Time that passed between the start or end of a task and the report about it, in milliseconds.
+/// Time elapsed since a task started and ended, in milliseconds, as of the report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ages {
     /// Time from the start to the report. None if the task has not started.
     pub began_ms: Option<Millis>,
     /// Time from the end to the report. None if the task has not ended.
     pub ended_ms: Option<Millis>,
-    /// True if the device measured these times. False if they are upper limits, based on the device's previous message.
+    /// True if the device measured these times. False if they are upper bounds, based on the device's previous message.
     pub is_measured: bool,
 }
 

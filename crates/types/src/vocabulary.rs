@@ -13,7 +13,7 @@ pub enum DeviceKind {
     /// After-oven robot: unloads a pizza from an oven and finishes it.
     #[serde(rename = "robot.after_oven")]
     AfterOven,
-    /// Bakes pizzas. It has one lane per slot.
+    /// Oven: bakes pizzas, with one lane per slot.
     #[serde(rename = "oven")]
     Oven,
     /// Inspects pizzas after preparation, baking and finishing.
@@ -94,10 +94,10 @@ impl fmt::Display for Action {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Verdict {
-    /// The step is good.
+    /// The pizza passed inspection.
     Pass,
-    /// The step is bad. The pizza is remade.
+    /// The pizza failed inspection and is remade.
     Fail,
-    /// The camera can't tell. A second inspection follows.
+    /// The result is inconclusive. A second inspection follows.
     Unsure,
 }

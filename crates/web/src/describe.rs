@@ -1,4 +1,4 @@
-//! Completes the OpenAPI description that is generated from an API's handlers, by adding the parts that its routes share.
+//! Post-processes the OpenAPI description generated from an API's handlers, adding the parts common to its routes.
 //!
 //! A handler lists its own problems in the extension `x-problems`, for example `json!([Kind::NotReady])`. The API's `Conventions` add the
 //! problems that every similar route can return. For each status, the completed description contains a problem document with exactly these
@@ -25,16 +25,16 @@ pub struct Shape {
     parameters: BTreeSet<(String, String)>,
 }
 
-/// A response header: its name, a function that returns true for the routes and statuses that have it, and its OpenAPI header object.
+/// A response header: its name, a predicate that selects the routes and statuses it applies to, and its OpenAPI header object.
 pub type Header = (&'static str, fn(&Shape, u16) -> bool, Value);
 
-/// The parts that the routes of an API share.
+/// Problems, headers and parameters shared by the routes of an API.
 pub struct Conventions<K> {
-    /// Returns the problems that every route of this shape can return.
+    /// Returns the problems common to all routes of the given shape.
     pub problems: fn(&Shape) -> Vec<K>,
     /// Response headers.
     pub headers: Vec<Header>,
-    /// Returns the parameters that every request of this shape accepts, as OpenAPI parameter objects.
+    /// Returns the parameters common to all routes of the given shape, as OpenAPI parameter objects.
     pub parameters: fn(&Shape) -> Vec<Value>,
 }
 
@@ -62,7 +62,7 @@ impl Shape {
     }
 }
 
-/// Returns the API's description, completed with the shared parts.
+/// Returns the API's description, with `conventions` applied.
 pub fn complete<K: ProblemKind>(description: &OpenApi, conventions: &Conventions<K>) -> Value {
     let mut description = serde_json::to_value(description).expect("every OpenAPI description can be serialized");
     for (path, item) in description["paths"].as_object_mut().into_iter().flatten() {

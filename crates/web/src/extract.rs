@@ -12,7 +12,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use serde::de::DeserializeOwned;
 
-/// An error in the format of a request. Each API maps these errors to its own problem kinds.
+/// Reason why a request could not be parsed. Each API maps these errors to its own problem kinds.
 #[derive(Debug, thiserror::Error)]
 pub enum Fault {
     /// An ID in the path is invalid.

@@ -1,5 +1,5 @@
-//! Shared code for all HTTP APIs in this project: the server with its limits, problem documents, strict JSON parsing, and the formatting of
-//! times.
+//! Shared code for all HTTP APIs in this project: the server with its limits, problem documents, strict JSON parsing, and timestamp
+//! formatting.
 //!
 //! This crate does not depend on the kitchen or the main backend. The controller's `http` module and the backend use it.
 

@@ -15,7 +15,7 @@ pub trait ProblemKind: Copy + Debug + PartialEq + Serialize + 'static {
     /// All kinds.
     const ALL: &'static [Self];
 
-    /// Returns the HTTP status, the last part of the problem type, and the title.
+    /// Returns the HTTP status, the suffix of the problem type, and the title.
     fn spec(self) -> (u16, &'static str, &'static str);
 
     /// Returns a description of when the problem occurs.
@@ -61,8 +61,8 @@ impl<K: ProblemKind> IntoResponse for Document<K> {
     }
 }
 
-/// Defines `Kind`, the problem kinds of an API, and `Problem`, the error type of its handlers. Each kind has a status, the last part of its
-/// type and a title. Its comment says when the problem occurs, and is part of the OpenAPI description.
+/// Defines `Kind`, the problem kinds of an API, and `Problem`, the error type of its handlers. Each kind has a status, a type suffix and a
+/// title. Its comment says when the problem occurs, and is part of the OpenAPI description.
 #[macro_export]
 macro_rules! problems {
     ($(#[doc = $when:literal] $name:ident = $status:literal $word:literal $title:literal,)*) => {
@@ -110,7 +110,7 @@ macro_rules! problems {
                 self
             }
 
-            /// Asks the client to retry after this many seconds.
+            /// Sets the `Retry-After` header.
             pub fn retry_after(self, seconds: u32) -> Self {
                 self.with_header(axum::http::header::RETRY_AFTER, seconds)
             }

@@ -22,8 +22,8 @@ use tokio_util::task::TaskTracker;
 
 use brigade_net::tls::Acceptor;
 
-/// Time limit for a TLS handshake. A connection counts towards `connections_max` even before its handshake is complete.
-const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
+/// TLS handshake timeout. A connection counts towards `connections_max` even before its handshake is complete.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum size of the request line and headers, in bytes. Also the size of the read buffer for bodies.
 const HEAD_BYTES_MAX: usize = 64 << 10;
@@ -35,11 +35,11 @@ pub struct Peer(pub SocketAddr);
 /// Limits for a server.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Time limit for receiving the request headers. Also the time after which an idle connection is closed.
+    /// Timeout for reading the request headers. Also serves as the idle connection timeout.
     pub header_read: Duration,
     /// Maximum number of open connections. Further connections wait to be accepted.
     pub connections_max: usize,
-    /// How long open requests may take to finish after `stop` is cancelled.
+    /// Grace period for in-flight requests to finish after `stop` is cancelled.
     pub stop: Duration,
 }
 
@@ -56,7 +56,7 @@ impl Default for Limits {
     }
 }
 
-/// Serves the router until `stop` is cancelled. Open requests may then take up to `limits.stop` to finish.
+/// Serves the router until `stop` is cancelled. In-flight requests then have up to `limits.stop` to finish.
 pub async fn serve(listener: TcpListener, router: Router, limits: Limits, stop: CancellationToken) -> io::Result<()> {
     serve_with(listener, router, limits, None, stop).await
 }
@@ -120,7 +120,7 @@ async fn open(
         tracing::debug!(%error, "Failed to set TCP_NODELAY: {error}");
     }
     let Some(acceptor) = acceptor else { return connection(stream, peer, router, limits, stop).await };
-    match timeout(HANDSHAKE_LIMIT, acceptor.accept(stream)).await {
+    match timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
         Ok(Ok(stream)) => connection(stream, peer, router, limits, stop).await,
         Ok(Err(error)) => tracing::debug!(%error, "A TLS handshake failed: {error}"),
         Err(_) => tracing::debug!("A TLS handshake timed out"),
@@ -141,7 +141,7 @@ async fn connection(
     });
     let mut builder = http1::Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(limits.header_read);
-    // Requests with larger headers are rejected with status 431. A thousand of them therefore use megabytes of memory, not gigabytes.
+    // Requests with larger headers are rejected with status 431. This way, a thousand such requests use megabytes of memory, not gigabytes.
     builder.max_headers(64).max_buf_size(HEAD_BYTES_MAX);
     let connection = builder.serve_connection(TokioIo::new(stream), service);
     tokio::pin!(connection);

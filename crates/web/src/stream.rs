@@ -8,10 +8,10 @@ use axum::response::sse::{Event, Sse};
 use axum::response::{IntoResponse, Response};
 use futures::Stream;
 
-/// Time after which an idle stream sends a keep-alive message, so that proxies keep the connection open.
+/// Keep-alive interval for idle streams, so that proxies keep the connection open.
 pub const IDLE: Duration = Duration::from_secs(10);
 
-/// Returns a response that streams these events. The response headers prevent caches and proxies from delaying the events.
+/// Returns a response that streams `events`. The response headers prevent caches and proxies from buffering the stream.
 pub fn event_stream(events: impl Stream<Item = Result<Event, Infallible>> + Send + 'static) -> Response {
     let mut response = Sse::new(events).into_response();
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));

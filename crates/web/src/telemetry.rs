@@ -53,7 +53,7 @@ pub fn start(options: &Options) {
 /// wait for an election.
 const BUCKETS: [f64; 12] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0];
 
-/// Interval at which recorded samples are moved to their buckets. This limits memory use if nothing scrapes the metrics.
+/// How often recorded samples are drained into histogram buckets. This limits memory use if nothing scrapes the metrics.
 const UPKEEP: Duration = Duration::from_secs(5);
 
 /// Recorded metrics and their descriptions. The name determines the type: `_total` is a counter, `_duration_seconds` a histogram, and

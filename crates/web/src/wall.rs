@@ -40,7 +40,7 @@ mod tests {
     }
 
     #[test]
-    fn parse_rfc3339_accepts_formatted_times_and_rejects_invalid_text() {
+    fn parse_rfc3339_round_trips_and_rejects_invalid_input() {
         for ms in [0, 951_782_400_000, 1_785_242_096_789, 4_107_542_400_000, 68_169_600_000] {
             assert_eq!(parse_rfc3339(&rfc3339(ms)), Some(ms));
         }

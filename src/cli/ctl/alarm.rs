@@ -8,16 +8,16 @@ use serde_json::Value;
 use super::{Session, items, text};
 
 /// Timeout for each request.
-const LIMIT: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Prints the alarm if no replica is ready.
 pub async fn raise(session: &Session) {
     let mut devices = Value::Null;
     for url in session.client.urls() {
-        if session.client.read(url, "/readyz", LIMIT).await.is_ok() {
+        if session.client.read(url, "/readyz", TIMEOUT).await.is_ok() {
             return;
         }
-        let seen = session.client.read(url, "/v1/devices?consistency=stale", LIMIT).await;
+        let seen = session.client.read(url, "/v1/devices?consistency=stale", TIMEOUT).await;
         if let Some(seen) = seen.ok().and_then(|text| serde_json::from_str(&text).ok()) {
             devices = seen;
         }
@@ -27,7 +27,7 @@ pub async fn raise(session: &Session) {
     eprintln!("{red}{}{plain}", lines(&devices).join("\n"));
 }
 
-/// Returns the alarm's text. It lists the ovens that were not empty according to their last report (`/v1/devices`).
+/// Returns the alarm text, which lists the ovens last reported as occupied (`/v1/devices`).
 pub fn lines(devices: &Value) -> [String; 2] {
     let holds_something = |d: &&Value| {
         let lanes = d["lanes"].as_array().into_iter().flatten();

@@ -11,7 +11,7 @@ use super::{Failure, Out, Session, items, text};
 
 /// Maximum number of records per request.
 const PAGE: u64 = 500;
-/// Interval between requests with `--follow`.
+/// Polling interval for `--follow`.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Filters for audit records.
@@ -35,7 +35,7 @@ pub struct Audit {
     /// End before this UTC date or time.
     #[arg(long)]
     to: Option<String>,
-    /// Show only this many of the latest records; 0 shows all.
+    /// Number of recent records to show; 0 shows all.
     #[arg(long, default_value_t = 50)]
     limit: u64,
     /// Follow new records until interrupted.
@@ -50,7 +50,7 @@ enum Outcome {
     Done,
     /// The requested state was already in place
     Unchanged,
-    /// A change to the cluster was attempted; if it failed, a second record says so
+    /// A cluster change was started; a failure is logged as a separate record
     Begun,
     /// The request was refused
     Refused,

@@ -18,7 +18,7 @@ use crate::web::rfc3339;
 
 #[derive(Clone, Debug, Args)]
 pub struct Backup {
-    /// Write the backup to this file. [default: KITCHEN-TIME.backup in the current directory]
+    /// Output file. [default: KITCHEN-TIME.backup in the current directory]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Back up a stopped replica from this data directory.
@@ -38,19 +38,19 @@ pub struct Verify {
 pub struct Restore {
     /// Backup file.
     file: PathBuf,
-    /// Use this configuration file (TOML) of the node with the lowest number.
+    /// Configuration file (TOML) of the node with the lowest ID.
     ///
     /// The node's data directory must be empty. The other nodes must also start with empty data directories.
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Set the kitchen's new incarnation number. [default: the next number]
+    /// Incarnation number of the restored kitchen. [default: the next number]
     ///
     /// Choose a higher number if devices still obey another controller.
     #[arg(long, value_name = "N")]
     incarnation: Option<u32>,
 }
 
-/// Creates a backup. The file gets its final name only after verification.
+/// Writes a backup to a temporary file, and renames it into place once it is verified.
 pub async fn back_up(session: &Session, what: Backup, out: Out<'_>) -> Result<(), Failure> {
     let part = what.out.clone().unwrap_or_else(|| PathBuf::from("kitchen.backup")).with_added_extension("part");
     let file = |why| Failure::File { path: part.clone(), why };
@@ -112,7 +112,7 @@ fn back_up_directory(dir: &Path, to: &Path) -> Result<Vec<String>, Failure> {
             dir.display()
         )));
     }
-    // Claim the directory, so that no replica can write to it during the backup. This fails if a replica is using it.
+    // Lock the directory, so that no replica can write to it during the backup. This fails if a replica is using it.
     let _claimed = node::claim(dir).map_err(|error| Failure::Node(error.to_string()))?;
     Ok(backup::of_directory(dir, to)?)
 }

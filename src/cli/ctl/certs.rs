@@ -12,7 +12,7 @@ use super::{Failure, Out, Session, items, text};
 use crate::web::rfc3339;
 
 /// Timeout for each request.
-const LIMIT: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Metric that contains a certificate's expiry time in seconds since 1970. The label `path` contains the certificate's path.
 const METRIC: &str = "brigade_certificate_expiry_timestamp_seconds{path=\"";
 
@@ -20,7 +20,7 @@ pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     let cluster = session.client.get("/v1/cluster").await?;
     let urls = members(session.client.urls(), &cluster);
     let now_s = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-    let answers = join_all(urls.iter().map(|url| session.client.read(url, "/metrics", LIMIT))).await;
+    let answers = join_all(urls.iter().map(|url| session.client.read(url, "/metrics", TIMEOUT))).await;
     let rows: Vec<Value> = urls.iter().zip(answers).flat_map(|(url, answer)| rows(url, answer, now_s)).collect();
     session.print(out, &json!({ "items": rows }), list)
 }
@@ -39,7 +39,7 @@ fn rows(url: &str, answer: Result<String, String>, now_s: u64) -> Vec<Value> {
     if certificates.is_empty() { none("no certificate: this replica uses plain HTTP".to_owned()) } else { certificates }
 }
 
-/// Parses a line of the metrics into a certificate's path and expiry time. The time is in seconds since 1970.
+/// Parses a metrics line into a certificate path and its expiry time, in seconds since the Unix epoch.
 fn certificate(line: &str) -> Option<(&str, u64)> {
     let (path, end) = line.strip_prefix(METRIC)?.split_once("\"} ")?;
     let end: f64 = end.trim().parse().ok()?;

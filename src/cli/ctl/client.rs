@@ -1,5 +1,5 @@
 //! HTTP client for a kitchen's replicas. If a replica does not respond, the client tries the next one. A request that may already have been
-//! carried out is repeated only if that is safe.
+//! applied is retried only if it is idempotent.
 
 use std::time::Duration;
 
@@ -11,11 +11,11 @@ use crate::tls::Dialer;
 
 use super::failure::Failure;
 
-/// Timeout for a request. Longer than the longest poll by `ctl events`.
-const LIMIT: Duration = Duration::from_secs(40);
+/// Request timeout. Must exceed the long-poll timeout of `ctl events`.
+const TIMEOUT: Duration = Duration::from_secs(40);
 
 /// Timeout for a download. It is long, because a large backup may arrive over a slow connection.
-const DOWNLOAD_LIMIT: Duration = Duration::from_secs(4 * 3_600);
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(4 * 3_600);
 
 /// Maximum number of characters printed from a response that is not a problem document.
 const ERROR_CHARS_MAX: usize = 500;
@@ -40,7 +40,7 @@ enum Reply {
 impl Client {
     /// Creates a client that tries the URLs in the given order, and sends the given headers.
     pub fn new(urls: Vec<String>, dialer: &Dialer, headers: HeaderMap) -> Self {
-        let http = dialer.http().timeout(LIMIT).default_headers(headers);
+        let http = dialer.http().timeout(TIMEOUT).default_headers(headers);
         Self { urls, http: http.build().expect("a client with fixed options can always be built") }
     }
 
@@ -49,7 +49,7 @@ impl Client {
         self.request(Method::GET, path, None, None).await
     }
 
-    /// Sends a request with a body. If the outcome is unknown, the request is repeated only if the method is GET or PUT.
+    /// Sends a request with a body. If the outcome is unknown, the request is retried only if the method is GET or PUT.
     pub async fn send(&self, method: Method, path: &str, body: Value) -> Result<Value, Failure> {
         self.request(method, path, Some(body), None).await
     }
@@ -90,7 +90,7 @@ impl Client {
     ) -> Result<W, Failure> {
         let mut tried = Vec::new();
         for url in &self.urls {
-            let answer = match self.http.get(format!("{url}{path}")).timeout(DOWNLOAD_LIMIT).send().await {
+            let answer = match self.http.get(format!("{url}{path}")).timeout(DOWNLOAD_TIMEOUT).send().await {
                 Ok(answer) if answer.status().is_success() => answer,
                 Ok(answer) => {
                     let status = answer.status().as_u16();
@@ -132,7 +132,7 @@ impl Client {
         Err(refused.map_or_else(|| Failure::Unreachable { tried: tried.join("\n") }, Failure::refused))
     }
 
-    /// Sends a request to one replica. An error is final, because every other replica would return it too.
+    /// Sends a request to one replica. Errors are not retried, because every replica would return the same one.
     async fn ask(
         &self,
         method: &Method,

@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, text};
 
-/// Time limit for a new replica to catch up. If it is exceeded, the command can be run again.
-const JOIN_LIMIT: Duration = Duration::from_secs(300);
+/// How long to wait for a new replica to catch up. The command can be rerun after a timeout.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum Cluster {
@@ -22,20 +22,20 @@ pub enum Cluster {
     /// The replica joins as a learner, and becomes a voter once it has caught up.
     #[command(visible_alias = "add")]
     Join {
-        /// Give the new replica this number, which was never used before.
+        /// Node ID of the new replica; must never have been used before.
         #[arg(long)]
         node: u64,
-        /// Set the host:port at which other replicas reach the new replica.
+        /// Peer address of the new replica (host:port).
         #[arg(long)]
         peer: String,
-        /// Set the host:port at which clients reach the new replica.
+        /// Client API address of the new replica (host:port).
         #[arg(long)]
         node_api: String,
     },
-    /// Remove a replica permanently; its number can't be used again.
+    /// Remove a replica permanently; its node ID can't be reused.
     #[command(visible_alias = "remove")]
     Leave {
-        /// Remove the replica with this number.
+        /// Node ID of the replica to remove.
         #[arg(long)]
         node: u64,
     },
@@ -44,25 +44,25 @@ pub enum Cluster {
     /// The new replica joins as a learner and catches up. It then replaces the old replica as a voter in a single membership change. The
     /// command waits until this is done. It can safely be run again.
     Replace {
-        /// Remove the replica with this number.
+        /// Node ID of the replica to replace.
         #[arg(long)]
         node: u64,
-        /// Give the new replica this number, which was never used before.
+        /// Node ID of the new replica; must never have been used before.
         #[arg(long)]
         with: u64,
-        /// Set the host:port at which other replicas reach the new replica.
+        /// Peer address of the new replica (host:port).
         #[arg(long)]
         peer: String,
-        /// Set the host:port at which clients reach the new replica.
+        /// Client API address of the new replica (host:port).
         #[arg(long)]
         node_api: String,
     },
-    /// Start or end a replica's maintenance.
+    /// Turn maintenance mode on or off for a replica.
     ///
-    /// During maintenance, the replica keeps voting, but hands over leadership and never takes charge. Maintenance continues after a
-    /// restart.
+    /// In maintenance mode, the replica still votes, but hands over leadership and never takes charge. The mode persists across
+    /// restarts.
     Maintenance {
-        /// Select the replica with this number.
+        /// Node ID of the replica.
         #[arg(long)]
         node: u64,
         /// Start (on) or end (off) maintenance.
@@ -70,7 +70,7 @@ pub enum Cluster {
     },
     /// Transfer leadership to another replica.
     Transfer {
-        /// Make the replica with this number the leader. [default: the replica with the most complete log]
+        /// Node ID of the new leader. [default: the replica with the most complete log]
         #[arg(long)]
         to: Option<u64>,
     },
@@ -117,9 +117,9 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
     }
 }
 
-/// Repeats the request until the new replica has caught up, despite temporary refusals and missing responses. The request is idempotent.
+/// Retries the request on transient errors and timeouts until the new replica has caught up. The request is idempotent.
 async fn repeat_until_caught_up(session: &Session, path: &str, body: Value, new_node: u64) -> Result<Value, Failure> {
-    let limit = Instant::now() + JOIN_LIMIT;
+    let limit = Instant::now() + JOIN_TIMEOUT;
     let mut reported = String::new();
     loop {
         let failure = match session.client.send(Method::POST, path, body.clone()).await {
@@ -140,10 +140,10 @@ async fn repeat_until_caught_up(session: &Session, path: &str, body: Value, new_
     }
 }
 
-/// Refusals after which the request is repeated, because they may be temporary.
+/// Problem types that may be transient, and are therefore retried.
 const TEMPORARY: [&str; 4] = ["catching-up", "no-leader", "no-quorum", "outcome-unknown"];
 
-/// Describes how far the new replica has caught up.
+/// Describes the new replica's replication progress.
 async fn progress(session: &Session, new_node: u64) -> Option<String> {
     let cluster = session.client.get("/v1/cluster").await.ok()?;
     let member = cluster["members"].as_array()?.iter().find(|m| m["node"] == new_node)?;

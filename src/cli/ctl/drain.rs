@@ -1,4 +1,5 @@
-//! `brigade ctl drain` and `undrain`: stop accepting orders and finish the open ones; accept orders again.
+//! `brigade ctl drain` stops accepting orders and lets the open ones finish. `brigade ctl undrain` starts accepting
+//! orders again.
 
 use std::time::Duration;
 
@@ -9,14 +10,14 @@ use serde_json::{Value, json};
 use super::table::pairs;
 use super::{Failure, Out, Session, text};
 
-/// Interval between requests with `--wait`.
+/// Polling interval for `--wait`.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Debug, Args)]
 pub struct Drain {
     /// Wait until no orders are open, printing the progress.
     ///
-    /// The command also waits for orders that are held up by an undecided incident.
+    /// The command also waits for orders that are blocked by an unresolved incident.
     #[arg(long)]
     wait: bool,
 }

@@ -19,9 +19,9 @@ pub struct Events {
 
 /// Maximum number of entries per poll.
 const PAGE: usize = 500;
-/// Maximum time that a poll waits for new entries, in seconds.
+/// Long-poll timeout, in seconds.
 const WAIT_S: u64 = 20;
-/// Interval between attempts while no replica responds. It is longer than an election.
+/// Retry interval while no replica is reachable. Long enough for an election to finish.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), Failure> {

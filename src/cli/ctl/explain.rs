@@ -11,13 +11,13 @@ use super::{Failure, Out, Session, items, span, text};
 
 #[derive(Clone, Debug, Args)]
 pub struct Quote {
-    /// Include a pizza for each of these recipe IDs.
+    /// Recipe IDs, one per pizza.
     #[arg(long = "recipe", required = true, num_args = 1..)]
     recipes: Vec<String>,
-    /// Set the priority, from -128 to 127; higher numbers go first.
+    /// Order priority, from -128 to 127; higher values go first.
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
     priority: i8,
-    /// Check whether the order can be ready within this many seconds. [default: the setting promise_ms]
+    /// Deadline to check the estimate against, in seconds from now. [default: the promise_ms setting]
     #[arg(long)]
     within_s: Option<u64>,
 }

@@ -32,7 +32,7 @@ pub enum Failure {
         /// One line for each URL.
         tried: String,
     },
-    /// The URL belongs to a server without this program's API.
+    /// The server at this URL is not a Brigade replica.
     #[error("{url} returned {status}, but it is not a replica's API: check the URL")]
     Foreign { url: String, status: u16 },
     /// The CA certificate can't be used.

@@ -1,4 +1,4 @@
-//! `brigade ctl incidents`: lists and decides incidents.
+//! `brigade ctl incidents`: lists and resolves incidents.
 
 use clap::Subcommand;
 use reqwest::Method;
@@ -9,19 +9,19 @@ use super::{Failure, Out, Session, items, span, text};
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum Incidents {
-    /// List incidents waiting for a decision.
+    /// List unresolved incidents.
     List {
-        /// Include decided incidents.
+        /// Include resolved incidents.
         #[arg(long)]
         all: bool,
     },
-    /// Decide an incident.
+    /// Resolve an incident.
     Decide {
-        /// Number of the incident.
+        /// Incident ID.
         id: u64,
         /// Decision: pizza-gone, on-device, lane-clear, good, bad, retry, give-up or resolved.
         decision: String,
-        /// Set the pizza's place, such as robot1/0, for the decision on-device.
+        /// Location of the pizza for an on-device decision, such as robot1/0.
         #[arg(long, value_parser = place, value_name = "DEVICE/LANE")]
         place: Option<Value>,
     },

@@ -48,10 +48,10 @@ type Out<'a> = &'a mut (dyn Write + Send);
 /// Arguments of `brigade ctl`.
 #[derive(Clone, Debug, Args)]
 pub struct Command {
-    /// Connect to the replica at this URL; repeatable. [env: BRIGADE_API, separated by commas] [default: http://127.0.0.1:7400]
+    /// URL of a replica to connect to; repeatable. [env: BRIGADE_API, separated by commas] [default: http://127.0.0.1:7400]
     #[arg(long = "api", value_name = "URL", global = true)]
     pub api: Vec<String>,
-    /// Trust this CA certificate (PEM) for https. [env: BRIGADE_CA] [default: system trust store]
+    /// CA certificate (PEM) to trust for https. [env: BRIGADE_CA] [default: system trust store]
     #[arg(long, value_name = "FILE", global = true)]
     pub ca: Option<PathBuf>,
     /// Read the API token from this file. [env: BRIGADE_TOKEN contains the token itself]
@@ -93,7 +93,7 @@ pub enum Action {
     /// Manage the site's settings: show, put.
     #[command(subcommand)]
     Settings(recipes::Settings),
-    /// List or decide incidents, which need a person's decision.
+    /// List or resolve incidents that need an operator's decision.
     #[command(subcommand)]
     Incidents(incidents::Incidents),
     /// Export or verify the food-safety records for inspectors.
@@ -112,7 +112,7 @@ pub enum Action {
     Verify(backup::Verify),
     /// Restore a kitchen from a backup.
     ///
-    /// Run this command on the node with the lowest number. It does not contact any replica.
+    /// Run this command on the node with the lowest ID. It does not contact any replica.
     Restore(backup::Restore),
     /// Show when each replica's certificates expire.
     Certs,
@@ -217,7 +217,7 @@ fn with_scheme(url: &str) -> String {
     if url.contains("://") { url.to_owned() } else { format!("http://{url}") }
 }
 
-/// Formats a member of a response, or returns `-` if it is missing or empty.
+/// Formats the JSON field at `pointer`, or returns `-` if it is missing or empty.
 fn text(value: &Value, pointer: &str) -> String {
     match value.pointer(pointer) {
         None | Some(Value::Null) => "-".to_owned(),

@@ -16,7 +16,7 @@ pub enum Orders {
         /// Use open, ended, all, accepted, in_progress, ready, collected, cancelled, failed or returned.
         #[arg(long, default_value = "open")]
         status: String,
-        /// Show at most this many orders, from 1 to 500.
+        /// Maximum number of orders to show, from 1 to 500.
         #[arg(long, default_value_t = 50)]
         limit: u32,
         /// Continue from the cursor printed by the previous page.
@@ -30,16 +30,16 @@ pub enum Orders {
     },
     /// Place an order.
     Place {
-        /// Include a pizza for each of these recipe IDs.
+        /// Recipe IDs, one per pizza.
         #[arg(long = "recipe", required = true, num_args = 1..)]
         recipes: Vec<String>,
-        /// Set the order ID, so that repeating the command is safe. [default: random]
+        /// Order ID; specify one to make retries idempotent. [default: random]
         #[arg(long)]
         id: Option<String>,
-        /// Set the priority, from -128 to 127; higher numbers go first.
+        /// Order priority, from -128 to 127; higher values go first.
         #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
         priority: i8,
-        /// Promise that the order will be ready within this many seconds. [default: the setting promise_ms]
+        /// Promised completion time, in seconds from now. [default: the promise_ms setting]
         #[arg(long)]
         within_s: Option<u64>,
     },

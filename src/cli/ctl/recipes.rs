@@ -52,7 +52,7 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
         }
         Recipes::Put { id, file } => {
             let mut recipe = read(&file)?;
-            // Remove members that only `show` prints: the ID is in the path, and the kitchen assigns the version.
+            // Strip the fields that only `show` prints: the ID is in the path, and the kitchen assigns the version.
             recipe.as_object_mut().map(|members| (members.remove("id"), members.remove("version")));
             let answer = session.client.send(Method::PUT, &path(&id), recipe).await?;
             session.print(out, &answer, describe)
@@ -87,7 +87,7 @@ fn list(answer: &Value) -> String {
     table(["RECIPE", "TITLE", "PREP", "BAKE", "WINDOW", "FINISH", "PROGRAM"], items(answer).iter().map(row))
 }
 
-/// Formats each setting or recipe field as a line with its name and value. docs/reference/configuration.md explains them.
+/// Formats each setting or recipe field as a line with its name and value. See docs/reference/configuration.md.
 fn describe(answer: &Value) -> String {
     let lines = answer.as_object().into_iter().flatten().map(|(name, value)| (name.as_str(), text(value, "")));
     pairs(&lines.collect::<Vec<_>>())

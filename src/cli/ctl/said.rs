@@ -6,10 +6,10 @@ use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 /// Actor and reason for the audit log.
 #[derive(Clone, Debug, Args)]
 pub struct Said {
-    /// Record this name in the audit log, after the token's name. [env: BRIGADE_ACTOR] [default: ctl]
+    /// Name to record in the audit log, after the token's name. [env: BRIGADE_ACTOR] [default: ctl]
     #[arg(long, value_name = "NAME", global = true)]
     actor: Option<String>,
-    /// Record this reason in the audit log.
+    /// Reason to record in the audit log.
     #[arg(long, default_value = "", value_name = "TEXT", hide_default_value = true, global = true)]
     pub reason: String,
 }

@@ -23,18 +23,18 @@ pub enum Tokens {
 
 #[derive(Clone, Debug, Args)]
 pub struct Add {
-    /// Set the name of the token's owner, as shown in the audit log.
+    /// Name of the token's owner, as shown in the audit log.
     ///
     /// Use 1 to 48 characters: letters, digits, and _ . @ -
     #[arg(long)]
     name: String,
-    /// Set the token's role.
+    /// Role to grant to the token.
     #[arg(long, value_enum)]
     role: Role,
-    /// Let the token expire after this time, such as 90d, 12h or 30m. [default: never]
+    /// Token lifetime, such as 90d, 12h or 30m. [default: never]
     #[arg(long, value_name = "DURATION", value_parser = parse_life_ms)]
     expires_in: Option<u64>,
-    /// Set the token ID, so that repeating the command is safe. [default: random]
+    /// Token ID; specify one to make retries idempotent. [default: random]
     #[arg(long)]
     id: Option<String>,
 }
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parse_life_ms_accepts_durations_and_rejects_other_text() {
+    fn parse_life_ms_accepts_only_valid_durations() {
         assert_eq!((parse_life_ms("90d"), parse_life_ms("12h")), (Ok(7_776_000_000), Ok(43_200_000)));
         assert_eq!((parse_life_ms("30m"), parse_life_ms("45s")), (Ok(1_800_000), Ok(45_000)));
         for wrong in ["", "d", "90", "-1d", "1.5h", "0d", "9ü", "99999999999999999999d", "999999999999999999d"] {

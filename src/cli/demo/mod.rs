@@ -1,8 +1,8 @@
 //! `brigade demo`: runs a whole kitchen on this machine. It starts three controller processes and one process with simulated devices,
 //! places orders, and kills the leader at intervals if requested.
 //!
-//! The result hardly depends on the controllers' own reports. Burnt, duplicate and lost pizzas are counted from the devices' record of
-//! physical events, and the client counts the accepted orders. Only the status of each order comes from the controllers.
+//! The result is largely independent of the controllers' own reports. Burnt, duplicate and lost pizzas are counted from the devices'
+//! record of physical events, and the client counts the accepted orders. Only the status of each order comes from the controllers.
 
 mod pool;
 mod report;
@@ -23,13 +23,13 @@ use report::Report;
 
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
-    /// Place this many orders
+    /// Number of orders to place
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     orders: u32,
-    /// Set the number of pizzas per order; 0 cycles through 1, 2, 3 and 4
+    /// Number of pizzas per order; 0 cycles through 1, 2, 3 and 4
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=100))]
     pizzas: u32,
-    /// Run at this multiple of real-time speed
+    /// Speed-up factor relative to real time
     ///
     /// This speeds up device work and food deadlines, but not heartbeats, leases or elections.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=1_000))]
@@ -37,12 +37,12 @@ pub struct Args {
     /// Simulate the devices listed in this TOML file [default: 4 robots, 4 ovens, 3 cameras]
     #[arg(long, value_name = "FILE")]
     line: Option<std::path::PathBuf>,
-    /// Run this many kitchens behind a main backend
+    /// Number of kitchens to run behind a main backend
     ///
     /// Midway, the first kitchen loses its ovens, and its waiting orders move to another kitchen.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(2..=4), conflicts_with_all = ["kill_leader_every", "broker"])]
     kitchens: Option<u32>,
-    /// Kill the leader (SIGKILL) at this interval in seconds
+    /// Kill the leader with SIGKILL every SECONDS seconds
     ///
     /// The killed node restarts a second later.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(2..=3_600))]
@@ -63,7 +63,7 @@ pub struct Args {
     /// Print the result as JSON on the last line of standard output
     #[arg(long)]
     json: bool,
-    /// Give up after this many seconds
+    /// Maximum time to wait for the orders, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 1_800)]
     timeout: u64,
     /// Keep configuration, data, logs and the devices' record in this directory

@@ -28,7 +28,7 @@ pub struct Report {
     pub burnt: usize,
     /// Attempts executed twice and items delivered twice, according to the devices' record.
     pub made_twice: usize,
-    /// Number of times that a device tried to put something in an occupied place.
+    /// Number of collisions, where a device tried to put something in an occupied place.
     pub invariants_broken: usize,
     /// Accepted orders that did not reach a final status, plus one if fewer pizzas were delivered than ordered.
     pub lost: usize,

@@ -1,4 +1,4 @@
-//! A main backend on this machine, and a client for it, for the demo and tests.
+//! Runs a local main backend and provides a client for it. Used by the demo and by tests.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::tls::Dialer;
 use super::client::Placed;
 use super::processes::{spawn_with, terminate};
 
-/// Time limit for starting the backend, and for repeating a request.
+/// Timeout for backend startup and for request retries.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Operator token. A fixed token is safe, because the backend stops with the demo and listens only on loopback.
@@ -56,7 +56,7 @@ impl Backend {
         Ok(backend)
     }
 
-    /// Starts the process, with the same address and database as before.
+    /// Starts or restarts the process. The address and database stay the same across restarts.
     pub fn run(&mut self) -> Result<()> {
         let database = format!("sqlite://{}", self.dir.join("backend.db").display());
         let listen = self.url.trim_start_matches("http://");
@@ -111,7 +111,7 @@ impl Backend {
         self.request(Method::PUT, &format!("/v1/kitchens/{kitchen}"), body).await.map(drop)
     }
 
-    /// Places an order. Repeats the request until it is accepted, which is safe because the client chooses the order's ID.
+    /// Places an order. Retries until it is accepted, which is safe because the client chooses the order's ID.
     pub async fn place(&self, order: &Placed) -> Result<()> {
         let limit = Instant::now() + TIMEOUT;
         let (path, body) = (format!("/v1/orders/{}", order.id), json!({ "items": order.items }));
@@ -124,12 +124,12 @@ impl Backend {
         }
     }
 
-    /// Returns an order as shown by the backend.
+    /// Fetches an order from the backend.
     pub async fn order(&self, id: &str) -> Result<Value> {
         self.request(Method::GET, &format!("/v1/orders/{id}"), Value::Null).await
     }
 
-    /// Returns a kitchen as shown by the backend.
+    /// Fetches a kitchen from the backend.
     pub async fn kitchen(&self, id: &str) -> Result<Value> {
         self.request(Method::GET, &format!("/v1/kitchens/{id}"), Value::Null).await
     }

@@ -1,5 +1,5 @@
-//! Client for a kitchen on this machine. It places orders and reads their status. It tries every replica and repeats requests, which is
-//! safe because the client chooses the orders' IDs.
+//! Client for a kitchen on this machine. It places orders and reads their status. It retries requests across all replicas, which is safe
+//! because the client chooses the orders' IDs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use crate::kitchen::limit::Line;
 use crate::tls::Dialer;
 
-/// Time limit for repeating a request.
+/// How long to keep retrying a request.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An order that a replica accepted.
@@ -72,7 +72,7 @@ impl Client {
         Some(Line { before: up("prep")?, slots: up("bake")?, after: up("finish")? })
     }
 
-    /// Places orders, using the menu's recipes in turn. Returns the orders, or an error if any of them is not accepted.
+    /// Places orders, cycling through the menu. Returns the orders, or an error if any of them is not accepted.
     pub async fn place_orders(&self, orders: u32, pizzas: u32) -> Result<Vec<Placed>> {
         let menu = self.menu().await?;
         let mut placed = Vec::new();
@@ -117,18 +117,18 @@ impl Client {
         self.post("/v1/cluster/transfer", &json!({})).await.then_some(()).context("no replica transferred leadership")
     }
 
-    /// Answers every open incident about a repeatedly failing item with `retry`, as a cook would.
+    /// Resolves every open incident about a repeatedly failing item with `retry`, as a cook would.
     pub async fn retry_items_that_fail(&self) {
         let open = self.get("/v1/incidents?open=true").await.unwrap_or_default();
         let asked = open["items"].as_array().into_iter().flatten();
         for incident in asked.filter(|incident| incident["kind"] == "item_fails") {
             let answer = json!({ "decision": "retry", "actor": "cook", "reason": "it was not the item's fault" });
-            // If this fails, the next call answers the incident.
+            // Ignore failures: the next call tries again.
             self.post(&format!("/v1/incidents/{}/decision", incident["id"]), &answer).await;
         }
     }
 
-    /// Places an order. Repeats the request until a replica accepts it.
+    /// Places an order, retrying until a replica accepts it.
     pub async fn place(&self, order: &Placed) -> Result<()> {
         let body = json!({ "items": order.items });
         let limit = Instant::now() + TIMEOUT;
@@ -193,7 +193,7 @@ impl Client {
         Some(kitchen.pointer("/open_orders")?.as_u64()? as usize)
     }
 
-    /// Returns the leader's node number, according to the first replica that responds.
+    /// Returns the leader's node ID, according to the first replica that responds.
     pub async fn leader(&self) -> Option<u64> {
         self.get("/v1/cluster?consistency=stale").await?.pointer("/leader")?.as_u64()
     }
@@ -220,7 +220,7 @@ impl Client {
         false
     }
 
-    /// Reads from any replica. Repeats the request for up to 5 s.
+    /// Sends a GET request to each replica in turn until one succeeds. Retries for up to 5 s.
     async fn get(&self, path: &str) -> Option<Value> {
         let limit = Instant::now() + Duration::from_secs(5);
         loop {

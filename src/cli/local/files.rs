@@ -172,7 +172,7 @@ impl Site {
         self.dir.join(format!("{name}.log"))
     }
 
-    /// Returns the numbers of the nodes.
+    /// Returns the node IDs.
     pub fn nodes(&self) -> impl Iterator<Item = u64> {
         self.nodes.iter().map(|n| n.id)
     }

@@ -21,8 +21,8 @@ pub use files::{Plan, Site};
 pub use processes::Processes;
 pub use record::Record;
 
-/// Time limit for a kitchen to open.
-const OPEN_LIMIT: Duration = Duration::from_secs(120);
+/// How long to wait for a kitchen to open.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Waits until all devices are present and up. Returns the line's capacity.
 pub async fn wait_until_open(
@@ -32,7 +32,7 @@ pub async fn wait_until_open(
     stop: &CancellationToken,
 ) -> Result<Line> {
     let devices = site.devices()?;
-    let limit = Instant::now() + OPEN_LIMIT;
+    let limit = Instant::now() + OPEN_TIMEOUT;
     loop {
         if stop.is_cancelled() {
             bail!("stopped");
@@ -42,7 +42,7 @@ pub async fn wait_until_open(
             return Ok(line);
         }
         if Instant::now() > limit {
-            bail!("the kitchen did not open within {} s", OPEN_LIMIT.as_secs());
+            bail!("the kitchen did not open within {} s", OPEN_TIMEOUT.as_secs());
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }

@@ -18,8 +18,8 @@ use super::files::Site;
 /// Delay before a killed controller is restarted.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 
-/// Time limit for a process to exit after SIGTERM.
-const EXIT_LIMIT: Duration = Duration::from_secs(10);
+/// Grace period between SIGTERM and SIGKILL.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Running child processes. Dropping the value kills them.
 pub struct Processes {
@@ -137,16 +137,16 @@ pub(super) async fn terminate(children: &mut [&mut Child]) {
         }
     }
     for child in children {
-        if timeout(EXIT_LIMIT, child.wait()).await.is_err() {
+        if timeout(EXIT_TIMEOUT, child.wait()).await.is_err() {
             let _ = child.kill().await;
         }
     }
 }
 
-/// Path of the `brigade` program, if the current process is running another program, such as a test.
+/// Path of the `brigade` binary. Set when the current executable is something else, such as a test.
 static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
 
-/// Sets the program to start instead of the current one. Only the first call has an effect.
+/// Overrides the binary used for child processes. Only the first call has an effect.
 pub fn use_program(program: PathBuf) {
     let _ = PROGRAM.set(program);
 }

@@ -1,4 +1,4 @@
-//! The devices' own record of their physical actions, and figures computed from it.
+//! Reads the simulated devices' record of physical events and computes statistics from it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -110,7 +110,7 @@ mod tests {
         {"t_ms":61,"device":"oven1","event":"bur"#;
 
     #[test]
-    fn only_failures_with_code_blocked_count_as_collisions() {
+    fn only_blocked_failures_count_as_collisions() {
         let fact = |event: &str, code: &str| {
             format!(r#"{{"t_ms":1,"device":"robot1","event":"{event}","pizza":"1.0.0","code":"{code}"}}"#)
         };

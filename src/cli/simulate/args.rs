@@ -9,20 +9,20 @@ use crate::simulate::plan::Failures;
 
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
-    /// Simulate this line: robots before the ovens, ovens, robots after the ovens
+    /// Line layout, as before-oven robots/ovens/after-oven robots
     ///
     /// In 2/4x2/2, each oven has two slots. In 2/4/2/3, there are also three cameras.
     #[arg(long, value_name = "LINE", default_value = "2/4/2", value_delimiter = ',')]
     line: Vec<LinePlan>,
-    /// Also simulate these lines for comparison, such as 2/5/2,3/4/2
+    /// Additional line layouts to compare, such as 2/5/2,3/4/2
     #[arg(long, value_name = "LINES", value_delimiter = ',')]
     compare: Vec<LinePlan>,
-    /// Limit the number of pizzas in the ovens, in case a robot fails
+    /// Policy that limits oven occupancy in case a robot fails
     ///
     /// To compare several policies, separate them with commas.
     #[arg(long, value_name = "POLICIES", value_enum, default_value = "strict", value_delimiter = ',')]
     policy: Vec<Policy>,
-    /// Use this menu: built-in, reference, or a TOML file [default: built-in]
+    /// Menu to use: built-in, reference, or a TOML file [default: built-in]
     ///
     /// The reference menu has 150 recipes with random times, which depend on the seed. A file must contain [[menu.recipes]].
     #[arg(long, value_name = "MENU")]
@@ -32,10 +32,10 @@ pub struct Args {
     /// The format is "seconds recipe[,recipe] [promise_seconds] [priority]".
     #[arg(long, value_name = "FILE", group = "source")]
     pub orders: Option<PathBuf>,
-    /// Order this many pizzas per hour [default: 80% of the maximum for the first --line]
+    /// Order rate in pizzas per hour [default: 80% of the maximum for the first --line]
     #[arg(long, value_name = "PIZZAS", group = "source", value_parser = within::<1, 100_000>)]
     pub rate: Option<f64>,
-    /// Order this many pizzas, all at the start
+    /// Number of pizzas to order in one batch at the start
     #[arg(long, value_name = "PIZZAS", group = "source", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub at_once: Option<u32>,
     /// Replay a real kitchen's orders from a file or a replica's URL
@@ -43,42 +43,42 @@ pub struct Args {
     /// The file must contain the response to GET /v1/orders?status=all (JSON).
     #[arg(long, value_name = "FILE|URL", group = "source")]
     pub replay: Option<String>,
-    /// Let orders arrive for this many hours
+    /// Length of the ordering period, in hours
     #[arg(long, default_value = "2", value_parser = within::<0, 168>, conflicts_with_all = OTHER_SOURCES)]
     pub hours: f64,
-    /// Multiply the order rate by this factor in the middle third of the time
+    /// Order rate multiplier for the middle third of the ordering period
     #[arg(long, value_name = "TIMES", default_value = "1", value_parser = within::<0, 20>, conflicts_with_all = OTHER_SOURCES)]
     pub peak: f64,
-    /// Limit each order to this many pizzas
+    /// Maximum number of pizzas per order
     #[arg(long, value_name = "PIZZAS", default_value_t = 3, conflicts_with_all = OTHER_SOURCES,
         value_parser = clap::value_parser!(u64).range(1..=100))]
     pub items_max: u64,
-    /// Set the default promised time, in minutes from an order's arrival [default: 30, or 1440 with --at-once]
+    /// Default promised time, in minutes from an order's arrival [default: 30, or 1440 with --at-once]
     #[arg(long, value_name = "MINUTES", value_parser = within::<0, 1_440>)]
     promise: Option<f64>,
-    /// Add a shelf with this many slots
+    /// Number of shelf slots
     ///
-    /// Robots after the ovens put a pizza there if another pizza would otherwise burn.
+    /// After-oven robots put a pizza on the shelf if another pizza would otherwise burn.
     #[arg(long, value_name = "SLOTS", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=16))]
     pub shelf: u8,
     /// Vary the duration of each action by up to this percentage
     #[arg(long, value_name = "PERCENT", default_value = "0", value_parser = within::<0, 90>)]
     pub noise: f64,
-    /// Set the mean time between failures of each robot, in minutes [default: no failures]
+    /// Mean time between failures of each robot, in minutes [default: no failures]
     #[arg(long, value_name = "MINUTES", value_parser = within::<0, 1_000_000>)]
     pub robots_mtbf_min: Option<f64>,
-    /// Set the mean time between failures of each oven, in minutes [default: no failures]
+    /// Mean time between failures of each oven, in minutes [default: no failures]
     #[arg(long, value_name = "MINUTES", value_parser = within::<0, 1_000_000>)]
     pub ovens_mtbf_min: Option<f64>,
-    /// Set the mean time to repair a failed device, in minutes
+    /// Mean time to repair a failed device, in minutes
     #[arg(long, value_name = "MINUTES", default_value = "5", value_parser = within::<0, 10_000>)]
     mttr_min: f64,
-    /// Set the random seed; the same seed gives the same result
+    /// Random seed; the same seed gives the same result
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// Run this many consecutive seeds, starting at --seed [default: 10, or 1 if nothing is random]
+    /// Number of consecutive seeds to run, starting at --seed [default: 10, or 1 if nothing is random]
     ///
-    /// The table shows the means of all seeds.
+    /// The table shows averages over all seeds.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub seeds: Option<u64>,
     /// Draw the first run as a chart in this SVG file
@@ -91,7 +91,7 @@ pub struct Args {
     pub json: bool,
 }
 
-/// Order sources that can't be combined with the options for the order rate.
+/// Order sources that conflict with `--hours`, `--peak` and `--items-max`.
 const OTHER_SOURCES: [&str; 3] = ["orders", "at_once", "replay"];
 
 /// Spare capacity kept in case an after-oven robot fails; see `NMinusOne`.

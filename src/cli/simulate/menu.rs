@@ -32,7 +32,7 @@ struct Section {
 }
 
 impl Menu {
-    /// Returns the menu with the given name, or reads it from the file with this path.
+    /// Returns the predefined menu called `name`. Any other name is treated as a file path.
     pub fn read(name: &str) -> Result<Self> {
         match name {
             "built-in" => Ok(Self::BuiltIn),

@@ -24,10 +24,10 @@ use menu::Menu;
 use orders::Orders;
 use show::{Report, Run};
 
-/// Exit code for a kitchen that does not respond.
+/// Exit code when the kitchen is unreachable.
 const UNREACHABLE: u8 = 3;
 
-/// Default number of seeds if the result depends on chance.
+/// Default number of seeds for randomized scenarios.
 const SEEDS: u64 = 10;
 
 /// Parameters for all runs of one command.
@@ -39,7 +39,7 @@ pub struct Scenario {
     seeds: std::ops::Range<u64>,
 }
 
-/// Runs the simulation. Exit codes: 1 for a file that can't be used, 3 for a kitchen that does not respond.
+/// Runs the simulation. Exit codes: 1 if a file is invalid or inaccessible, 3 if the kitchen is unreachable.
 pub async fn run(args: Args) -> ExitCode {
     let scenario = match scenario(&args).await {
         Ok(scenario) => scenario,
@@ -66,7 +66,7 @@ async fn scenario(args: &Args) -> Result<Scenario> {
             (menu, orders)
         }
     };
-    // The result of a single two-hour run depends too much on chance.
+    // A single two-hour run is too noisy, so average over several seeds.
     let is_random = args.varies_with_seed() || matches!(menu, Menu::Reference) || matches!(orders, Orders::AtRate(_));
     let count = args.seeds.unwrap_or(if is_random { SEEDS } else { 1 });
     let seeds = args.seed..args.seed.saturating_add(count);
@@ -165,7 +165,7 @@ fn pizzas(plan: &Plan) -> u64 {
     plan.arrivals.iter().map(|a| a.items.len() as u64).sum()
 }
 
-/// Returns the mean of a figure over several runs.
+/// Returns the mean of a metric over several runs.
 fn mean(runs: &[Run], of: impl Fn(&Outcome) -> f64) -> f64 {
     runs.iter().map(|run| of(&run.outcome)).sum::<f64>() / runs.len().max(1) as f64
 }

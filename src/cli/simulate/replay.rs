@@ -16,7 +16,7 @@ use super::menu::Menu;
 /// Maximum page size of the API.
 const PAGE: usize = 500;
 
-/// No replica responds at this address.
+/// Error returned when the replica is unreachable.
 #[derive(Debug, thiserror::Error)]
 #[error("{base} does not respond (use the address of a replica, such as http://127.0.0.1:7401)")]
 pub struct Unreachable {
@@ -31,7 +31,7 @@ struct Page {
     next: Option<String>,
 }
 
-/// Members of an order that the simulation needs.
+/// The order fields that the simulation needs.
 #[derive(Deserialize)]
 struct Order {
     id: String,
@@ -50,8 +50,8 @@ struct Recipes {
     items: Vec<Recipe>,
 }
 
-/// Reads orders from a file or a replica, and returns them with a menu. If `named` is None, this is the replica's menu or, for a file, the
-/// built-in menu. Requests to a replica use the token in BRIGADE_TOKEN.
+/// Reads orders from a file or a replica, and returns them with a menu. If `named` is None, falls back to the replica's menu, or to the
+/// built-in menu for a file. Requests to a replica use the token in BRIGADE_TOKEN.
 pub async fn read(from: &str, named: Option<Menu>) -> Result<(Menu, Vec<Arrival>)> {
     let (menu, orders) = match from.starts_with("http://") || from.starts_with("https://") {
         true => {
@@ -182,7 +182,7 @@ mod tests {
     use crate::kitchen::recipe::built_in_menu;
 
     #[test]
-    fn wall_ms_parses_only_api_times() {
+    fn wall_ms_accepts_only_valid_utc_timestamps() {
         assert_eq!(wall_ms("1970-01-01T00:00:00.000Z"), Some(0));
         assert_eq!(wall_ms("2000-02-29T00:00:00Z"), Some(951_782_400_000));
         assert_eq!(wall_ms("2026-07-28T12:34:56.789Z"), Some(1_785_242_096_789));

@@ -176,7 +176,7 @@ impl About {
     }
 }
 
-/// Names of the columns. The cells contain the units.
+/// Column headers. Units are printed in the cells.
 const HEAD: [&str; 14] = [
     "LINE",
     "N-1",

@@ -28,7 +28,7 @@ fn json(words: &[&str]) -> Value {
 }
 
 #[test]
-fn lines_and_policies_are_compared_without_duplicates() {
+fn line_and_policy_arguments_are_deduplicated() {
     let args =
         parsed(&["--line", "2/4/2", "--line", "4/4/2", "--compare", "2/4/2,2/5/2", "--policy", "strict,off"]).unwrap();
     let lines: Vec<String> = args.lines().iter().map(ToString::to_string).collect();
@@ -80,7 +80,7 @@ fn table_has_row_for_each_line_and_policy() {
 }
 
 #[test]
-fn same_seed_gives_same_result_and_other_seed_differs() {
+fn results_are_determined_by_seed() {
     let words = ["--hours", "0.5", "--noise", "10", "--robots-mtbf-min", "20", "--seed"];
     let runs = |seed: &str| json(&[&words[..], &[seed]].concat())["runs"].take();
     assert_eq!(runs("7"), runs("7"));
@@ -88,7 +88,7 @@ fn same_seed_gives_same_result_and_other_seed_differs() {
 }
 
 #[test]
-fn valid_menu_file_is_used_and_invalid_one_is_rejected() {
+fn menu_file_is_loaded_and_validated() {
     let dir = tempfile::tempdir().unwrap();
     let (menu, orders, svg) = (dir.path().join("menu.toml"), dir.path().join("orders"), dir.path().join("run.svg"));
     let recipe = "[[menu.recipes]]\nid = \"tonno\"\ntitle = \"Tonno\"\nprep_ms = 50000\ntransfer_ms = 8000\nbake_ms = 200000\n\

@@ -55,10 +55,10 @@ fn rectangle(span: &Span, top: f64, scale: Scale) -> String {
     let colour =
         COLOURS.iter().find(|(_, _, jobs)| jobs.contains(&span.job)).map_or("#999999", |(_, colour, _)| colour);
     let (left, right) = (scale.x(span.from), scale.x(span.until));
-    // Tasks that took no time must be visible, too.
+    // Enforce a minimum width, so that zero-length tasks are still visible.
     let width = (right - left).max(0.8);
     let failed = !span.how.is_empty();
-    // Narrow rectangles have no edge, because it would hide their colour.
+    // Narrow rectangles have no outline, because it would hide their colour.
     let edge = match (failed, width > 3.0) {
         (true, _) => FAILED,
         (false, true) => "#ffffff",

@@ -70,7 +70,7 @@ fn svg_of_empty_run_is_valid() {
 }
 
 #[test]
-fn axis_marks_do_not_overlap() {
+fn axis_labels_do_not_overlap() {
     for hours in [1, 5, 48, 400] {
         let until = hours * 3_600_000;
         let scale = Scale { width: (hours as f64 * 540.0).clamp(1_100.0, 24_000.0), until };

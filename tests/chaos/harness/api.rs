@@ -12,11 +12,11 @@ use serde_json::{Value, json};
 use super::book::Recorder;
 use super::site::TOKEN;
 
-/// Timeout for a call. It is longer than the time after which a replica reports that the outcome is unknown.
-const LIMIT: Duration = Duration::from_secs(10);
+/// Request timeout. It exceeds the replica's own timeout, so that `outcome-unknown` responses still arrive.
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Timeout for a read. A replica that takes longer is considered unresponsive.
-const READ_LIMIT: Duration = Duration::from_secs(3);
+const READ_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub struct Api {
     http: reqwest::Client,
@@ -29,7 +29,7 @@ pub struct Reply {
     /// HTTP status, or 0 if there was no response.
     pub status: u16,
     pub body: Value,
-    /// Value of the header with the maximum age of the data in a stale read.
+    /// The `brigade-staleness-ms` header: maximum age of the data in a stale read.
     pub staleness: Option<String>,
     /// True if the response proves that nothing was written.
     not_applied: bool,
@@ -44,9 +44,8 @@ impl Reply {
 }
 
 impl Api {
-    /// Creates a client for the given nodes.
     pub fn new(nodes: BTreeMap<u64, String>, recorder: Arc<Recorder>) -> Self {
-        let builder = Dialer::plain().http().timeout(LIMIT).connect_timeout(Duration::from_millis(500));
+        let builder = Dialer::plain().http().timeout(TIMEOUT).connect_timeout(Duration::from_millis(500));
         Self { http: builder.build().expect("the HTTP client can be built"), nodes, recorder }
     }
 
@@ -57,10 +56,10 @@ impl Api {
 
     /// Sends a GET request to a node.
     pub async fn get(&self, node: u64, path: &str) -> Reply {
-        send(self.request(Method::GET, node, path).timeout(READ_LIMIT)).await
+        send(self.request(Method::GET, node, path).timeout(READ_TIMEOUT)).await
     }
 
-    /// Asks one node after another, and returns the body of the first response with status 200.
+    /// Tries each node in turn, and returns the body of the first 200 response.
     pub async fn get_any(&self, path: &str) -> Option<Value> {
         for node in self.nodes() {
             let reply = self.get(node, path).await;

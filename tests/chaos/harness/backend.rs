@@ -47,10 +47,9 @@ const REACTIONS: [Reaction; 8] = [
 ];
 
 /// Delay before each response, so that the kitchen does not send requests continuously.
-const ANSWER_DELAY: Duration = Duration::from_millis(60);
-/// Additional delay before a late response. It is longer than the kitchen's timeout, so the kitchen sends its next request before the response
-/// arrives.
-const LATE_ANSWER_DELAY: Duration = Duration::from_secs(4);
+const RESPONSE_DELAY: Duration = Duration::from_millis(60);
+/// Extra delay for a late response. It exceeds the kitchen's timeout, so the kitchen retries before the response arrives.
+const LATE_RESPONSE_DELAY: Duration = Duration::from_secs(4);
 
 #[derive(Clone)]
 pub struct Backend(Arc<Inner>);
@@ -83,7 +82,6 @@ impl Backend {
         backend
     }
 
-    /// Returns the backend's URL.
     pub fn url(&self) -> String {
         format!("http://{}", self.0.address)
     }
@@ -110,8 +108,7 @@ impl Backend {
         let mut known = self.known();
         let last = REACTIONS[known.turn % REACTIONS.len()];
         if request.outcomes.is_empty() {
-            // A normal response acknowledges all previous outcomes. So if the last request with outcomes did not get one, this request must not
-            // get one, either.
+            // A normal response would acknowledge all previous outcomes, so keep failing if the last request with outcomes failed.
             return if matches!(last, Reaction::Normal) { Reaction::Normal } else { Reaction::Refuse };
         }
         known.turn += 1;
@@ -153,7 +150,7 @@ impl Backend {
 
 async fn exchange(State(backend): State<Backend>, Json(request): Json<ExchangeRequest>) -> Response {
     let reaction = backend.reaction_to(&request);
-    tokio::time::sleep(ANSWER_DELAY).await;
+    tokio::time::sleep(RESPONSE_DELAY).await;
     backend.receive(&request, !matches!(reaction, Reaction::Refuse));
     match reaction {
         Reaction::Normal => Json(backend.answer(&request)).into_response(),
@@ -161,7 +158,7 @@ async fn exchange(State(backend): State<Backend>, Json(request): Json<ExchangeRe
         Reaction::LoseAnswer => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
         Reaction::SendInvalidAnswer => "<html>Bad gateway</html>".into_response(),
         Reaction::AnswerLate => {
-            tokio::time::sleep(LATE_ANSWER_DELAY).await;
+            tokio::time::sleep(LATE_RESPONSE_DELAY).await;
             Json(backend.answer(&request)).into_response()
         }
     }

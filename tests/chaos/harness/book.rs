@@ -21,7 +21,7 @@ impl Recorder {
         Self { writer, calls: AtomicU64::new(1) }
     }
 
-    /// Returns a unique number for a call.
+    /// Returns a unique call ID.
     pub fn next_call(&self) -> u64 {
         self.calls.fetch_add(1, Ordering::Relaxed)
     }

@@ -1,4 +1,4 @@
-//! The simulated devices. They run in a separate process, or in the test's process if the test controls individual devices.
+//! The simulated devices. They run in a separate process, or in the test process if the test controls individual devices.
 
 use brigade::device::line::{self, Line, LineHandle};
 use tokio_util::sync::CancellationToken;
@@ -18,7 +18,7 @@ pub(super) enum Devices {
     Off,
 }
 
-/// Returns the text of a line file with the demo's devices. `faults` contains device IDs and their faults.
+/// Returns a line file for the demo's devices. `faults` maps device IDs to fault injection settings.
 pub fn line_with(faults: &[(&str, &str)]) -> String {
     let kinds = [
         ("robot1", "robot.before_oven", ""),

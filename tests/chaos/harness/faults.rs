@@ -8,7 +8,7 @@ use rustix::process::Signal;
 
 use super::{Devices, Party, TestKitchen};
 
-/// Maximum number of writes in progress when controllers are killed.
+/// Maximum number of writes in flight when controllers are killed.
 const OPEN_WRITES: usize = 6;
 
 impl TestKitchen {
@@ -44,7 +44,7 @@ impl TestKitchen {
             }));
             began.recv().expect("the task has started");
         }
-        // The writes are still in progress, because each of them must first be synced to disk on a majority of the nodes.
+        // The writes are still in flight, because each must first be synced to disk on a majority of nodes.
         writes
     }
 
@@ -104,7 +104,7 @@ impl TestKitchen {
         }
     }
 
-    /// Lets the kitchen run for the given time. Meanwhile, decides incidents and restarts failed controllers.
+    /// Runs the kitchen for `span`, resolving incidents and restarting failed controllers.
     pub fn run_for(&mut self, span: Duration) {
         let until = std::time::Instant::now() + span;
         loop {
@@ -118,7 +118,7 @@ impl TestKitchen {
         }
     }
 
-    /// Returns the numbers of the mosquitto brokers.
+    /// Returns the IDs of the mosquitto brokers.
     pub fn mosquittos(&self) -> Vec<u64> {
         self.mosquittos.keys().copied().collect()
     }
@@ -203,14 +203,14 @@ impl TestKitchen {
         self.devices = self.devices_as_process();
     }
 
-    /// Publishes all recorded instructions again, including those from previous tenures. Returns their number.
+    /// Replays all recorded instructions, including those from previous tenures. Returns how many were replayed.
     pub fn replay_instructions(&self) -> usize {
         let count = self.runtime.block_on(self.replayer.replay());
         self.recorder.fault(Fault::Late, &[], false, &format!("{count} instructions published again"));
         count
     }
 
-    /// Waits until the recorded instructions include one from a previous tenure, and then publishes all recorded instructions again.
+    /// Waits until a stale instruction (from a previous tenure) has been recorded, then replays all recorded instructions.
     pub fn replay_outdated_instructions(&self) {
         self.wait_until("an instruction from a previous tenure has been recorded", |d| d.replayer.has_outdated());
         self.replay_instructions();

@@ -17,7 +17,6 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Each guest tries to cancel one out of every `CANCELS` orders.
 const CANCELS: u64 = 8;
 
-/// All guests of a test.
 pub struct Guests {
     stop: Arc<AtomicBool>,
     tasks: Vec<JoinHandle<()>>,
@@ -47,7 +46,7 @@ struct Guest {
     name: String,
     api: Arc<Api>,
     stop: Arc<AtomicBool>,
-    /// Increases with each call, and determines which replica is called.
+    /// Call counter, used to pick replicas round-robin.
     turn: u64,
 }
 
@@ -70,9 +69,9 @@ impl Guest {
         }
     }
 
-    /// Reads the order repeatedly until it is closed, and collects it if it is ready.
+    /// Polls the order until it is closed, and collects it if it is ready.
     async fn wait_for_end(&mut self, order: &str) {
-        // Read less and less often. A few reads are enough, and checking the history takes longer with each one.
+        // Back off between reads. A few are enough, and each one slows down the history check.
         let mut pause = PAUSE;
         loop {
             let show = Ask::Show { order: order.to_owned(), stale: false };
@@ -91,7 +90,7 @@ impl Guest {
         }
     }
 
-    /// Sends a call to one replica after another until its outcome is known.
+    /// Retries a call on each replica in turn until its outcome is known.
     async fn call_until_answered(&mut self, ask: Ask) -> Answer {
         loop {
             self.turn += 1;

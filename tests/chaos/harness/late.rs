@@ -1,5 +1,5 @@
-//! Simulates late and repeated deliveries: records the instructions published on every broker, and publishes them again, including those
-//! from previous tenures.
+//! Simulates delayed and duplicate deliveries by recording and replaying the instructions on every broker, including those from previous
+//! tenures.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -11,15 +11,15 @@ use tokio::task::JoinHandle;
 
 use super::site::KITCHEN;
 
-/// Time limit for connecting to a broker and publishing.
-const LIMIT: Duration = Duration::from_secs(1);
+/// Timeout for connecting to a broker and publishing.
+const TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum number of recorded instructions. Beyond that, the oldest ones are dropped.
 const INSTRUCTIONS_MAX: usize = 400;
 
 /// Topic, payload and epoch.
 type Instruction = (String, Vec<u8>, u64);
 
-/// Records instructions until the value is dropped.
+/// Records instructions until dropped.
 pub struct Replayer {
     brokers: Vec<String>,
     instructions: Arc<Mutex<Vec<Instruction>>>,
@@ -41,11 +41,11 @@ impl Replayer {
         instructions.iter().any(|(_, _, epoch)| *epoch < latest)
     }
 
-    /// Publishes all recorded instructions again, on every broker. Returns their number.
+    /// Replays all recorded instructions on every broker. Returns how many were replayed.
     pub async fn replay(&self) -> usize {
         let instructions = self.instructions.lock().unwrap().clone();
         for broker in &self.brokers {
-            let _ = tokio::time::timeout(LIMIT, publish(broker, &instructions)).await;
+            let _ = tokio::time::timeout(TIMEOUT, publish(broker, &instructions)).await;
         }
         instructions.len()
     }
@@ -68,12 +68,12 @@ async fn publish(broker: &str, instructions: &[Instruction]) {
         let publication = Publication::new(topic.clone(), payload.clone(), Qos::AtLeastOnce);
         let _ = client.publisher.publish(publication);
     }
-    client.close(LIMIT).await;
+    client.close(TIMEOUT).await;
 }
 
 fn options(broker: &str, name: &str) -> Options {
     let mut options = Options::new(broker, format!("{name}-{:x}", std::process::id()));
-    options.connect_timeout = LIMIT;
+    options.connect_timeout = TIMEOUT;
     options
 }
 

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{TestKitchen, api};
 
 impl TestKitchen {
-    /// Returns the node that reports that it is in charge. If there are several, returns the one with the highest epoch.
+    /// Returns the node that claims to be in charge. If several do, the highest epoch wins.
     pub fn in_charge(&self) -> Option<u64> {
         let says = |node| {
             let cluster = self.runtime.block_on(self.api.get(node, "/v1/cluster?consistency=stale")).body;
@@ -29,7 +29,7 @@ impl TestKitchen {
         self.api.nodes().filter(|n| *n != leader).collect()
     }
 
-    /// Sends a GET request to one replica after another, and returns the first successful response.
+    /// Sends a GET request to each replica in turn, and returns the first successful response.
     pub fn get(&self, path: &str) -> Option<Value> {
         self.runtime.block_on(self.api.get_any(path))
     }

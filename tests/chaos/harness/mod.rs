@@ -48,7 +48,7 @@ pub use net::{Party, Wiring};
 pub use site::{Brokers, Plan};
 pub use verdict::Verdict;
 
-/// Time limit for each condition that a test waits for. It is long, because the machine may be busy.
+/// Timeout for each wait. It is generous because the machine may be busy.
 const PATIENCE: Duration = Duration::from_secs(90);
 
 /// A running kitchen. Its fields are dropped from top to bottom, so each process ends before the resources that it uses are released.
@@ -80,8 +80,8 @@ fn program() -> String {
     std::env::var("CHAOS_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_brigade").to_owned())
 }
 
-/// Returns the path of the program that acts as the previous release: `CHAOS_OLD_PROGRAM` or, by default, the program under test, whose
-/// configuration then limits it to an older rules version.
+/// Returns the path of the previous release's binary, `CHAOS_OLD_PROGRAM`. Falls back to the binary under test, limited to an older rules
+/// version by its configuration.
 fn old_program() -> String {
     std::env::var("CHAOS_OLD_PROGRAM").unwrap_or_else(|_| program())
 }

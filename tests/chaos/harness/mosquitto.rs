@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use super::net::{Address, Net, Party};
 use super::process::Running;
 
-/// A mosquitto broker. Its process is killed when the value is dropped.
+/// A mosquitto broker. Its process is killed on drop.
 pub struct Mosquitto {
     process: Option<Running>,
     party: Party,

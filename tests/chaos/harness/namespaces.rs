@@ -1,4 +1,4 @@
-//! Creates network namespaces for a kitchen: one for each party, and one with a bridge, in which the test's thread runs.
+//! Creates network namespaces for a kitchen: one for each party, and one with a bridge, in which the test thread runs.
 //!
 //! A cut link behaves like an unplugged cable: packets are lost, and neither side gets an error. To cut a link, an entry with an unused MAC
 //! address is added to the sender's neighbour table. Dropping the value removes the namespaces, and moves the thread back to its original
@@ -16,9 +16,9 @@ use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use super::net::Party;
 
-/// Address of the test's thread on the bridge.
+/// Address of the test thread on the bridge.
 const HUB: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 254);
-/// A MAC address that no network interface has.
+/// A MAC address not assigned to any interface.
 const UNUSED_MAC: &str = "02:00:00:00:00:99";
 const PARTIES: [Party; 6] =
     [Party::Node(1), Party::Node(2), Party::Node(3), Party::Broker(1), Party::Broker(2), Party::Devices];
@@ -75,7 +75,7 @@ impl Namespaces {
         SocketAddr::from((ip_address(party), port))
     }
 
-    /// Returns a command that runs a program in this party's namespace. `ip` replaces itself with the program, so the process ID stays the same.
+    /// Returns a command that runs a program in this party's namespace. `ip` execs the program, so the PID stays the same.
     pub fn command(&self, party: Party, program: &str) -> Command {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.name(&label(party)), program]);

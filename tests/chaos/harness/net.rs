@@ -37,9 +37,9 @@ pub enum Wiring {
 /// The addresses of a server.
 #[derive(Clone, Copy, Debug)]
 pub struct Address {
-    /// The address on which the server listens.
+    /// Listen address.
     pub own: SocketAddr,
-    /// The address at which other parties reach the server.
+    /// Address advertised to other parties.
     pub seen: SocketAddr,
 }
 

@@ -1,4 +1,4 @@
-//! Simulates a person in the kitchen, who removes misplaced pizzas and decides incidents correctly.
+//! Simulates a person in the kitchen who removes misplaced pizzas and resolves incidents correctly.
 
 use std::time::Duration;
 
@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 use super::api::Api;
 use super::site::KITCHEN;
 
-/// Time limit for connecting to a broker and publishing.
-const LIMIT: Duration = Duration::from_secs(2);
+/// Timeout for connecting to a broker and publishing.
+const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Decides all open incidents. If a pizza can't be removed yet, its incident stays open until the next call.
+/// Resolves all open incidents. If a pizza can't be removed yet, its incident stays open until the next call.
 pub async fn decide_incidents(api: &Api, brokers: &[String], history: impl Fn() -> History) {
     let open = api.get_any("/v1/incidents?open=true").await.unwrap_or_default();
     for incident in open["items"].as_array().into_iter().flatten() {
@@ -52,7 +52,7 @@ fn place_in(incident: &Value) -> Option<Place> {
     Some((incident["device"].as_str()?.to_owned(), incident["lane"].as_u64()?))
 }
 
-/// Returns the place of a pizza, according to the devices' facts in the history.
+/// Returns a pizza's location according to the device facts in the history.
 fn place_of(history: &History, pizza: &str) -> Option<Place> {
     let moves = |fact: &DeviceFact| match fact.event.as_str() {
         "started" if fact.op.as_deref() == Some("prep") => Some(Some((fact.device.clone(), 0))),
@@ -70,7 +70,7 @@ async fn clear(brokers: &[String], (device, lane): Place) -> bool {
     // In this message, a robot's gripper is addressed like an oven's slot.
     let fact_json = json!({ "ev": "discarded", "device": "cook", "oven": device, "slot": lane });
     for broker in brokers {
-        if tokio::time::timeout(LIMIT, publish(broker, &fact_json)).await.unwrap_or(false) {
+        if tokio::time::timeout(TIMEOUT, publish(broker, &fact_json)).await.unwrap_or(false) {
             return true;
         }
     }
@@ -91,6 +91,6 @@ async fn publish(broker: &str, fact_json: &Value) -> bool {
     let topic = format!("brigade-sim/v1/{KITCHEN}/world");
     let said =
         client.publisher.publish_acknowledged(Publication::new(topic, fact_json.to_string(), Qos::AtLeastOnce)).await;
-    client.close(LIMIT).await;
+    client.close(TIMEOUT).await;
     said.is_ok()
 }

@@ -4,11 +4,10 @@ use std::process::Child;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-/// A process that is killed (SIGKILL) when the value is dropped.
+/// A process that is killed (SIGKILL) on drop.
 pub struct Running(pub Child);
 
 impl Running {
-    /// Sends a signal.
     pub fn signal(&self, signal: Signal) {
         let pid = Pid::from_raw(self.0.id() as i32).expect("the process ID is not 0");
         kill_process(pid, signal).expect("the process can receive signals");

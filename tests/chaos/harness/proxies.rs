@@ -90,8 +90,7 @@ async fn connect(client: TcpStream, own: SocketAddr, from: Option<Party>, to: Pa
     }
 }
 
-/// Forwards data in one direction until either side disconnects. While the link is cut, holds back the data that has already been read, and
-/// reads no more.
+/// Forwards data in one direction until either side disconnects. While the link is cut, stops reading and holds any buffered data.
 async fn pass(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, link: (Party, Party), mut cuts: watch::Receiver<Cuts>) {
     let mut bytes = vec![0; 16 * 1024];
     while let Ok(count) = from.read(&mut bytes).await {

@@ -1,4 +1,4 @@
-//! The files and addresses of a kitchen: a directory with configurations, data, logs and the history, and the addresses of all servers.
+//! Sets up a test kitchen's directory (configuration, data, logs and history) and allocates its server addresses.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,7 +10,6 @@ use brigade::telemetry;
 
 use super::net::{Address, Net, Party, Wiring};
 
-/// ID of the kitchen.
 pub const KITCHEN: &str = "demo";
 
 /// Admin token. The API requires tokens, because a kitchen in its own network namespaces does not listen on loopback.
@@ -33,7 +32,7 @@ pub struct Plan {
     pub wiring: Wiring,
     /// Line file that describes the devices (TOML).
     pub line: String,
-    /// True if the devices run in the test's process, so that the test can break individual devices.
+    /// True if the devices run in the test process, so that the test can break individual devices.
     pub devices_here: bool,
     /// Number of log entries between snapshots.
     pub snapshot_every: u64,
@@ -148,12 +147,12 @@ impl Site {
         self.brokers.values().map(|address| format!("mqtt://{}", address.seen)).collect()
     }
 
-    /// Returns the broker URLs for the test's process, which bypass the proxies.
+    /// Returns the broker URLs for the test process, which bypass the proxies.
     pub fn own_broker_urls(&self) -> Vec<String> {
         self.brokers.values().map(|address| format!("mqtt://{}", address.own)).collect()
     }
 
-    /// Returns the URL of each node's API for the test's process, which bypasses the proxies.
+    /// Returns the URL of each node's API for the test process, which bypasses the proxies.
     pub fn apis(&self) -> BTreeMap<u64, String> {
         self.apis.iter().map(|(n, address)| (*n, format!("http://{}", address.own))).collect()
     }
@@ -173,7 +172,7 @@ impl Site {
         self.dir().join(format!("node{node}.toml"))
     }
 
-    /// Returns the path of the file with the admin token.
+    /// Returns the path of the admin token file.
     fn admin_token(&self) -> PathBuf {
         self.dir().join("admin-token")
     }

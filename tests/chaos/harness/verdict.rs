@@ -100,7 +100,7 @@ impl TestKitchen {
         self.wait_until("baking begins", |d| d.has_fact(|f| f.event == "started" && f.op.as_deref() == Some("bake")));
     }
 
-    /// Makes the simulated person decide all open incidents.
+    /// Has the simulated person resolve all open incidents.
     pub fn decide_incidents(&self) {
         self.runtime.block_on(decide_incidents(&self.api, &self.site.own_broker_urls(), || self.history()));
     }

@@ -32,7 +32,7 @@ fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
 
 #[test]
 #[ignore = "takes minutes; `make chaos` runs it"]
-fn nothing_is_lost_or_repeated_despite_random_faults() {
+fn random_faults_cause_no_loss_or_duplication() {
     let seed: u64 = setting("CHAOS_SEED").unwrap_or_else(rand::random);
     let minutes: f64 = setting("CHAOS_MINUTES").unwrap_or(10.0);
     let kills: Option<u64> = setting("CHAOS_KILLS");

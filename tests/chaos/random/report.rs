@@ -1,4 +1,4 @@
-//! The report on a random run: the number of orders, the number of faults of each kind, and the recovery times.
+//! Summarizes a random run: order count, fault counts by kind, and recovery times.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -10,7 +10,6 @@ use rand::rngs::StdRng;
 use super::report::Report;
 use crate::harness::{Brokers, Party, TestKitchen};
 
-/// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultKind {
     KillLeader,
@@ -67,7 +66,7 @@ pub struct Step {
     pause: Duration,
     /// Selects one of several possible targets.
     which: usize,
-    /// Whether instructions from previous tenures are published again after the repair.
+    /// Whether to replay instructions from previous tenures after the repair.
     replays_instructions: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Measures the main backend with many kitchens: the cost of idle kitchens, and how fast orders are accepted, routed and delivered.
 //!
 //! The backend runs as a separate process, `brigade backend`. The simulated kitchens and clients are tasks of the benchmark process, and
-//! use HTTP over loopback. They share the machine with the backend, and take CPU time away from it.
+//! use HTTP over loopback. They compete with the backend for CPU time.
 
 use std::process::Stdio;
 use std::sync::Arc;
@@ -24,13 +24,13 @@ use brigade_protocol::Id;
 
 /// Number of concurrent clients.
 const CLIENTS: usize = 32;
-/// Durations of the measurements: idle kitchens, orders from one client, and orders from many clients.
+/// Durations of the idle, single-client and concurrent phases.
 const IDLE: Duration = Duration::from_secs(30);
 const ALONE: Duration = Duration::from_secs(5);
 const LOAD: Duration = Duration::from_secs(10);
 pub(super) const TOKEN: &str = "bench-operator";
 
-/// Results of the measurement.
+/// Results of the backend benchmark.
 #[derive(Debug, Serialize)]
 pub struct Figures {
     database: &'static str,
@@ -43,23 +43,23 @@ pub struct Figures {
 #[derive(Debug, Serialize)]
 struct Size {
     kitchens: usize,
-    /// Exchange requests per second from all idle kitchens together.
+    /// Total exchange requests per second across all idle kitchens.
     idle_exchanges_per_s: f64,
-    /// Total size of the request and response bodies of these exchanges, in bytes per second.
+    /// Idle exchange traffic (request and response bodies), in bytes per second.
     idle_bytes_per_s: f64,
     /// CPU usage of the idle backend, as a percentage of one core.
     idle_cpu_pct: f64,
     /// Resident memory of the backend.
     resident_mib: f64,
-    /// Time from request to response, with a single client.
+    /// Request latency with a single client.
     alone_placed_ms: Distribution,
     /// Time from the request until the kitchen has received the order, with a single client.
     alone_delivered_ms: Distribution,
     /// Orders placed, routed and acknowledged per second, with many clients.
     orders_per_s: f64,
-    /// CPU time that the backend needs for one order, including its delivery and completion, in milliseconds.
+    /// Backend CPU time per order, including delivery and completion, in milliseconds.
     cpu_ms_per_order: f64,
-    /// Time from request to response, with many clients.
+    /// Request latency with concurrent clients.
     placed_ms: Distribution,
     /// Time from the request until the kitchen has received the order, with many clients.
     delivered_ms: Distribution,
@@ -157,7 +157,7 @@ async fn start(database: &str) -> Result<(Child, String)> {
 }
 
 impl Figures {
-    /// Prints the table.
+    /// Prints the results as a table.
     pub fn print(&self) {
         println!("backend on {}: {CLIENTS} clients, kitchens over loopback; p50 / p99 in ms", self.database);
         println!(

@@ -16,7 +16,7 @@ use super::process;
 use brigade_net::loopback::Claim;
 
 /// Maximum time for the broker to start listening.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A running broker, which is killed when this value is dropped.
 pub(super) struct Broker {
@@ -47,7 +47,7 @@ impl Broker {
         format!("mqtt://{}", self.address)
     }
 
-    /// Sends SIGKILL, without waiting for the process to end.
+    /// Sends SIGKILL, without waiting for the process to exit.
     pub(super) fn kill(&mut self) -> Result<()> {
         Ok(self.child.start_kill()?)
     }
@@ -60,7 +60,7 @@ impl Broker {
     }
 
     async fn wait_until_listening(&self) -> Result<()> {
-        let limit = Instant::now() + PATIENCE;
+        let limit = Instant::now() + TIMEOUT;
         while TcpStream::connect(self.address).await.is_err() {
             if Instant::now() > limit {
                 bail!("{} is not listening on {}", Self::program_name(), self.address);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-/// Summary of a distribution. The name of the field that contains it ends with the unit, as in `tcp_ms`.
+/// Summary statistics. Fields of this type carry the unit as a suffix, as in `tcp_ms`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Distribution {
     /// Number of values.
@@ -37,20 +37,18 @@ pub struct Spread {
     /// Summary of the values.
     #[serde(flatten)]
     pub distribution: Distribution,
-    /// Upper edge and count of each bin. A value equal to an upper edge belongs to the bin below that edge. Each edge is about 25% higher
-    /// than the previous one.
+    /// Inclusive upper bound and count of each bin. Each bound is about 25% higher than the previous one.
     pub histogram: Vec<(f64, usize)>,
     /// All values in ascending order. Values in milliseconds have microsecond precision.
     pub values: Vec<f64>,
 }
 
 impl Spread {
-    /// Returns the spread of the durations, in milliseconds.
+    /// Builds a `Spread` from durations, converted to milliseconds.
     pub fn of_spans(spans: &[Duration]) -> Self {
         Self::of(spans.iter().map(|span| span.as_micros() as f64 / 1_000.0).collect())
     }
 
-    /// Returns the spread of the values.
     pub fn of(mut values: Vec<f64>) -> Self {
         values.sort_by(f64::total_cmp);
         Self { distribution: Distribution::of_sorted(&values), histogram: histogram(&values), values }
@@ -82,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn distribution_has_median_and_extremes() {
+    fn distribution_computes_percentiles_min_and_max() {
         let of = Distribution::of((1..=101).rev().map(f64::from).collect());
         assert_eq!((of.count, of.min, of.p50, of.p99, of.max), (101, 1.0, 51.0, 100.0, 101.0));
         assert_eq!(Distribution::of(Vec::new()), Distribution::default());

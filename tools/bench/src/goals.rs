@@ -1,4 +1,4 @@
-//! Goals for the figures, and whether this run meets them. A missed goal does not fail the run, because machines differ and may be busy.
+//! Checks the results against performance goals. A missed goal does not fail the run, because machines differ and may be busy.
 
 use serde::Serialize;
 
@@ -9,7 +9,7 @@ use super::rows::{election_max_ms, ratio, short};
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(super) struct Goal {
-    /// Name of the figure.
+    /// Name of the metric.
     pub(super) what: &'static str,
     /// Value in this run.
     pub(super) value: f64,
@@ -44,7 +44,7 @@ fn goal(what: &'static str, unit: &'static str, wanted: Wanted, value: Option<f6
 }
 
 impl Figures {
-    /// Returns all goals for which this run has figures.
+    /// Evaluates every goal that this run has results for.
     pub(super) fn goals(&self) -> Vec<Goal> {
         use Wanted::{AtLeast, AtMost};
         let fault = |fault| self.failover.as_ref()?.instructed_ms.get(&fault).map(|s| s.distribution.p50);
@@ -112,7 +112,6 @@ fn puts_per_s(rival: &Rival, clients: usize) -> Option<f64> {
     rival.steps.iter().find(|step| step.clients == clients).map(|step| step.per_s)
 }
 
-/// Prints the goals.
 pub(super) fn print(goals: &[Goal]) {
     if goals.is_empty() {
         return;
@@ -140,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn goal_without_figures_is_omitted() {
+    fn unmeasured_goals_are_omitted() {
         assert_eq!(Figures::default().goals(), []);
         let figures = Figures { bare: Some(bare::Figures { steps: vec![step(1, 900.0, 1.0)] }), ..Figures::default() };
         assert_eq!(figures.goals(), [], "the bare log can't be compared with anything");

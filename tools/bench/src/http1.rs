@@ -1,4 +1,4 @@
-//! A persistent HTTP/1.1 connection. All measurements over HTTP use it, for Brigade as well as for the compared systems.
+//! A persistent HTTP/1.1 connection. All HTTP benchmarks use it, both for Brigade and for the baseline systems.
 //!
 //! Clients and servers share the machine. To save CPU time, this uses hyper's plain connections, without pooling, redirects or
 //! decompression.

@@ -16,24 +16,24 @@ use super::kitchen::RunningKitchen;
 use super::load;
 use super::process::{ResourceUsage, UsageMeasurement};
 
-/// Time after which a newly started kitchen is considered idle.
+/// Time to let a newly started kitchen settle before measuring.
 const SETTLING: Duration = Duration::from_secs(3);
-/// Number of clients and duration of the load before the restarts.
+/// Concurrency and duration of the load that fills the kitchen before the restarts.
 const CLIENTS: usize = 16;
 const LOAD: Duration = Duration::from_secs(4);
 /// Number of restarts.
 const RESTARTS: usize = 10;
 /// Maximum duration of a restart.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// Interval between two readiness checks.
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// Polling interval for readiness checks.
 const RETRY_INTERVAL: Duration = Duration::from_millis(2);
 
-/// Results of the measurement.
+/// Results of the idle and restart benchmarks.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
     /// CPU usage of each replica, as a percentage of one core. The leader comes first.
     pub(super) cpu_pct: Vec<f64>,
-    /// Memory of each replica in MiB, in the same order.
+    /// Resident memory of each replica, in MiB. The leader comes first.
     pub(super) resident_mib: Vec<f64>,
     /// Number of open orders that the restarted replica loads.
     pub(super) open_orders: Option<usize>,
@@ -78,7 +78,7 @@ async fn restarts(open: &mut RunningKitchen) -> Result<(Option<usize>, Spread)> 
 
 async fn wait_until_ready(open: &RunningKitchen, node: u64, began: Instant) -> Result<Duration> {
     let address = open.address(node)?;
-    while began.elapsed() < PATIENCE {
+    while began.elapsed() < TIMEOUT {
         if let Ok(mut api) = Connection::open(address).await
             && api.send("GET", "/readyz", "").await.is_ok_and(|response| response.is_success())
         {
@@ -86,5 +86,5 @@ async fn wait_until_ready(open: &RunningKitchen, node: u64, began: Instant) -> R
         }
         sleep(RETRY_INTERVAL).await;
     }
-    bail!("node {node} was not ready within {} s", PATIENCE.as_secs())
+    bail!("node {node} was not ready within {} s", TIMEOUT.as_secs())
 }

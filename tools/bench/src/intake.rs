@@ -1,8 +1,8 @@
 //! Measures how fast orders are accepted through the full API, with 1, 16, 64 and 256 clients. An order is acknowledged after a majority
 //! has stored it on disk and the leader has applied it.
 //!
-//! Each number of clients is measured with a new kitchen, because every open order makes new orders more expensive. The kitchens are
-//! configured never to refuse orders for lack of capacity.
+//! Each concurrency level gets a fresh kitchen, because every open order makes new orders more expensive. The kitchens are configured
+//! never to refuse orders for lack of capacity.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -19,17 +19,17 @@ use super::process::{ResourceUsage, UsageMeasurement};
 /// Request body of an order for one pizza.
 pub(super) const ORDER: &str = r#"{"items":["margherita"]}"#;
 
-/// Results of the measurement.
+/// Results of the order intake benchmark.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
-    /// One result for each number of clients.
+    /// One result per concurrency level.
     pub(super) steps: Vec<IntakeStep>,
 }
 
 /// Results for a given number of clients.
 #[derive(Debug, Serialize)]
 pub(super) struct IntakeStep {
-    /// Rate and latency of the orders.
+    /// Order throughput and latency.
     #[serde(flatten)]
     pub(super) step: Step,
     /// Number of open orders at the end.
@@ -38,11 +38,11 @@ pub(super) struct IntakeStep {
     pub(super) elections: u64,
     /// CPU usage of each replica under load, as a percentage of one core. The leader comes first.
     pub(super) cpu_pct: Vec<f64>,
-    /// Memory of each replica at the end in MiB, in the same order.
+    /// Resident memory of each replica after the load, in MiB. The leader comes first.
     pub(super) resident_mib: Vec<f64>,
 }
 
-/// Measures each number of clients for `span`.
+/// Runs the benchmark for `span` at each concurrency level.
 pub(super) async fn measure(span: Duration, stop: &CancellationToken) -> Result<Figures> {
     let mut steps = Vec::new();
     for clients in CLIENTS {
@@ -74,7 +74,7 @@ async fn term(address: SocketAddr) -> Result<u64> {
     cluster["term"].as_u64().context("the replica's status has no term")
 }
 
-/// A client that places one order after another.
+/// A client that places orders sequentially.
 pub(super) struct Customer {
     connection: Connection,
     name: usize,

@@ -27,7 +27,7 @@ impl RunningKitchen {
     }
 
     /// Starts a kitchen that never refuses an order for lack of capacity, to measure how fast it accepts orders. It runs at four times
-    /// real-time speed. Otherwise, the delay caused by a few seconds of orders could exceed the maximum that can be configured.
+    /// real-time speed. Otherwise, the backlog from a few seconds of load could exceed the largest allowed `admit_late_ms`.
     pub(super) async fn start_without_admission(stop: &CancellationToken) -> Result<Self> {
         let settings = Settings { open_pizzas_max: 1_000_000, admit_late_ms: 2_592_000_000, ..Settings::default() };
         Self::start_with(Plan { speed: 4, settings, ..Plan::default() }, 1, stop).await
@@ -55,7 +55,7 @@ impl RunningKitchen {
         Ok(Self { site, processes, client, brokers: Vec::new(), _dir: tempfile::tempdir()? })
     }
 
-    /// Returns the leader's node number.
+    /// Returns the leader's node ID.
     pub(super) async fn leader(&self) -> Result<u64> {
         self.client.leader().await.context("the kitchen has no leader")
     }
@@ -71,13 +71,13 @@ impl RunningKitchen {
         self.address(self.leader().await?)
     }
 
-    /// Returns the number of a node that is not the leader.
+    /// Returns the node ID of a follower.
     pub(super) async fn follower(&self) -> Result<u64> {
         let leader = self.leader().await?;
         self.site.nodes().find(|node| *node != leader).context("the kitchen has no follower")
     }
 
-    /// Returns the process IDs of the replicas, starting with that of the given node.
+    /// Returns the PIDs of the replicas, with `node` first.
     pub(super) fn pids_from(&self, node: u64) -> Vec<u32> {
         let mut nodes: Vec<u64> = self.site.nodes().collect();
         nodes.sort_by_key(|other| *other != node);

@@ -1,5 +1,4 @@
-//! Measures the time from an order to its first instruction, the time from an order to its event on another replica, and the time from a
-//! device's report to the next instruction.
+//! Measures three latencies: order to first instruction, order to event on another replica, and device report to next instruction.
 //!
 //! The kitchen handles one order at a time. Its devices run much faster than real time, which does not affect the measured times.
 
@@ -23,19 +22,19 @@ use brigade_protocol::{Attempt, Op};
 const SPEED: u64 = 500;
 /// Number of warm-up orders, which are not measured. They open connections and fill caches.
 const WARM_UP: u32 = 5;
-/// Maximum duration of an order.
-const PATIENCE: Duration = Duration::from_secs(30);
-/// Time without messages after which the order may be complete.
+/// Timeout for each stage of an order.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// If no message arrives for this long, check whether the order is ready.
 const QUIET: Duration = Duration::from_millis(300);
 
-/// Results of the measurement.
+/// Results of the latency benchmark.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
     /// Time from request to response.
     pub(super) answered_ms: Spread,
     /// Time from the request until a device receives the first `task.start` for the pizza.
     pub(super) instructed_ms: Spread,
-    /// Time from the response to that `task.start`, or 0 if the instruction came first.
+    /// Time from the response to the first `task.start`, or 0 if the instruction came first.
     pub(super) accepted_to_instructed_ms: Spread,
     /// Time from the `state` that reports the end of a task to the next `task.start` for the same pizza.
     pub(super) report_to_instruction_ms: Spread,
@@ -43,7 +42,7 @@ pub(super) struct Figures {
     pub(super) followed_ms: Spread,
 }
 
-/// Measured durations so far.
+/// Latency samples collected so far.
 #[derive(Default)]
 struct Samples {
     answered: Vec<Duration>,
@@ -53,7 +52,7 @@ struct Samples {
     followed: Vec<Duration>,
 }
 
-/// Measures the given number of orders.
+/// Places `orders` orders one at a time, and measures their latencies.
 pub(super) async fn measure(orders: u32, stop: &CancellationToken) -> Result<Figures> {
     let open = RunningKitchen::start(SPEED, 1, stop).await?;
     let brokers: Vec<String> = open.brokers.iter().map(super::broker::Broker::url).collect();
@@ -86,7 +85,7 @@ struct Watch {
     broker_listener: BrokerListener,
     follower: Follower,
     api: Connection,
-    /// Attempts whose end has been reported.
+    /// Attempts already reported as ended.
     over: BTreeSet<Attempt>,
 }
 
@@ -105,24 +104,24 @@ impl Watch {
         samples.instructed.push(instructed - asked);
         samples.accepted.push(instructed.saturating_duration_since(answered));
         let followed_at =
-            timeout(PATIENCE, self.follower.wait_for_order(&id)).await.context("no event reported the order")??;
+            timeout(TIMEOUT, self.follower.wait_for_order(&id)).await.context("no event reported the order")??;
         samples.followed.push(followed_at - asked);
         self.watch_until_ready(&id, samples).await
     }
 
     async fn first_instruction(&mut self, asked: Instant) -> Result<Instant> {
-        while let Some(received) = self.broker_listener.next(asked + PATIENCE).await {
+        while let Some(received) = self.broker_listener.next(asked + TIMEOUT).await {
             if pizza_of(&received).is_some() {
                 return Ok(received.at);
             }
         }
-        bail!("no device was instructed within {} s", PATIENCE.as_secs())
+        bail!("no device was instructed within {} s", TIMEOUT.as_secs())
     }
 
     /// Observes messages until the order is ready and no more messages arrive. Only one pizza is made, so each report causes the
     /// instruction that follows it.
     async fn watch_until_ready(&mut self, id: &str, samples: &mut Samples) -> Result<()> {
-        let limit = Instant::now() + PATIENCE;
+        let limit = Instant::now() + TIMEOUT;
         let mut reported = None;
         while Instant::now() < limit {
             let Some(received) = self.broker_listener.next(Instant::now() + QUIET).await else {
@@ -141,7 +140,7 @@ impl Watch {
                 samples.reported.push(received.at - reported);
             }
         }
-        bail!("order {id} was not ready within {} s", PATIENCE.as_secs())
+        bail!("order {id} was not ready within {} s", TIMEOUT.as_secs())
     }
 
     /// True if this message is the first to report the end of a task.

@@ -16,7 +16,7 @@ use brigade_protocol::{Cmd, DeviceId, Id, Leaf, State, Topic, decode};
 /// Maximum number of queued messages, enough for several seconds in a busy kitchen. A full queue blocks the connection and delays the
 /// timestamps.
 const QUEUE_MAX: usize = 16_384;
-/// Interval between attempts to reconnect. It is short compared with the measured times.
+/// Delay between reconnection attempts. It is short relative to the measured latencies.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A received message.

@@ -1,5 +1,5 @@
 //! Generates load from a fixed number of clients. Each client waits for the response before it sends its next request. Used for orders,
-//! the bare log and the compared systems.
+//! the bare log and the baseline systems.
 
 use std::future::Future;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::Distribution;
 
-/// Numbers of clients, measured one after another.
+/// Concurrency levels to measure, in order.
 pub(super) const CLIENTS: [usize; 4] = [1, 16, 64, 256];
 
 /// Duration of the warm-up, which opens connections and fills caches. It is not measured.
@@ -71,7 +71,7 @@ async fn send_until<C: WriteClient>(mut client: C, from: Instant, until: Instant
         }
         let is_acknowledged = client.send().await?;
         let answered = Instant::now();
-        // Ignore requests that were sent before the measured period, and those whose response arrived after it.
+        // Count only requests that both started and completed within the measurement window.
         if asked < from || answered > until {
             continue;
         }
@@ -86,7 +86,6 @@ async fn send_until<C: WriteClient>(mut client: C, from: Instant, until: Instant
 mod tests {
     use super::*;
 
-    /// Refuses every fourth write.
     struct RefusesEveryFourth(usize);
 
     impl WriteClient for RefusesEveryFourth {
@@ -97,7 +96,6 @@ mod tests {
         }
     }
 
-    /// Refuses every write.
     struct RefusesAll;
 
     impl WriteClient for RefusesAll {

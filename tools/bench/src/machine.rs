@@ -12,7 +12,7 @@ pub(super) struct Machine {
     cores: usize,
     /// Operating system and its release.
     system: String,
-    /// Load average over one minute before the run. If it exceeds a few tenths, other programs have distorted the figures.
+    /// One-minute load average before the run. A value above a few tenths means that other programs skewed the results.
     load_before: f64,
 }
 
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn load_average_is_first_number() {
+    fn load_average_is_parsed_from_first_field() {
         assert_eq!(load_in("0.52 1.30 2.00 2/345 6789\n"), Some(0.52));
         assert_eq!(load_in(""), None);
     }

@@ -1,9 +1,9 @@
-//! The command `brigade-bench`. It measures Brigade on this machine, and compares each figure with the hardware limit that bounds it and
-//! with alternatives such as etcd.
+//! The `brigade-bench` command. Benchmarks Brigade on this machine, and compares each result with the relevant hardware limit and with
+//! alternatives such as etcd.
 //!
 //! It starts controllers, backends, brokers and devices from the `brigade` program in its own directory. They communicate over loopback
-//! and share one disk. docs/develop/performance.md describes how each figure is measured. Machines differ and are noisy, so quote ratios
-//! instead of absolute figures. A bad figure does not make the command fail.
+//! and share one disk. See docs/develop/performance.md for the methodology. Machines differ and are noisy, so quote ratios instead of
+//! absolute figures. A poor result does not make the command fail.
 
 mod backend;
 mod bare;
@@ -44,7 +44,7 @@ use brigade_net::shutdown;
 use brigade_web::rfc3339;
 use distribution::{Distribution, Spread};
 
-/// Measure Brigade, and compare the figures with the limits of this machine
+/// Benchmark Brigade and compare the results with this machine's hardware limits
 #[derive(Parser)]
 #[command(version, max_term_width = 100, args_conflicts_with_subcommands = true)]
 struct Cli {
@@ -56,30 +56,30 @@ struct Cli {
 
 #[derive(clap::Subcommand)]
 enum Part {
-    /// Run one replica of the bare log that Brigade is compared with
+    /// Run one replica of the bare log used as a baseline
     #[command(hide = true)]
     BareReplica(bare::node::Args),
 }
 
-/// Figures to measure, and options for the measurements.
+/// Benchmark selection and options.
 #[derive(clap::Args, Clone, Debug)]
 struct Args {
-    /// Groups of figures to measure; `raw` is always included [default: all except `memory` and `backend`]
+    /// Benchmarks to run; `raw` is always included [default: all except `memory` and `backend`]
     #[arg(value_enum)]
     what: Vec<What>,
-    /// Number of trials for each kind of failover; etcd gets a fifth of them, but at least five
+    /// Number of trials per failover scenario; etcd runs a fifth as many, but at least five
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     trials: u32,
     /// Duration of each load measurement, after a 1 s warm-up
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=600))]
     span: u64,
-    /// Duration of the measurement of idle replicas
+    /// How long to measure idle replicas
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     idle: u64,
     /// Number of archived orders for the `memory` measurement
     #[arg(long, default_value_t = 100_000)]
     archived: u32,
-    /// PostgreSQL database for `backend`; no other program may use it [default: a SQLite file]
+    /// Dedicated PostgreSQL database for the `backend` benchmark [default: a SQLite file]
     #[arg(long, value_name = "URL")]
     database: Option<String>,
     /// Keep the files and logs of `failover` in this directory, which must not exist yet
@@ -93,20 +93,20 @@ struct Args {
     svg: Option<PathBuf>,
 }
 
-/// A group of figures.
+/// A benchmark group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum What {
     /// Limits of this machine: fdatasync, loopback, and a message through the broker
     Raw,
     /// Writes to the replicated log without a kitchen, with 1, 16, 64 and 256 clients
     Bare,
-    /// Rate and latency of orders, with 1, 16, 64 and 256 clients
+    /// Order throughput and latency, with 1, 16, 64 and 256 clients
     Intake,
     /// Time from an order to its first instruction and event, and from a report to the next instruction
     Latency,
     /// Time until the next instruction after losing a leader or broker, or handing over leadership
     Failover,
-    /// Memory and CPU usage of idle replicas, and the duration of a restart
+    /// Memory and CPU usage of idle replicas, and restart time
     Idle,
     /// etcd, NATS JetStream and RabbitMQ, if installed
     Rivals,
@@ -116,7 +116,7 @@ enum What {
     Backend,
 }
 
-/// All figures of a run.
+/// All results of a run.
 #[derive(Debug, Default, Serialize)]
 struct Figures {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -142,9 +142,9 @@ struct Figures {
     /// Groups that could not be measured, with the reason.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     failed: BTreeMap<&'static str, String>,
-    /// The table, computed from the figures above.
+    /// Rows of the summary table, derived from the results above.
     rows: Vec<rows::Row>,
-    /// The goals for these figures.
+    /// Performance goals, evaluated against the results.
     goals: Vec<goals::Goal>,
 }
 
@@ -173,7 +173,7 @@ fn program() -> Result<PathBuf> {
     Ok(program)
 }
 
-/// Takes the measurements, and prints a table or JSON. On a signal, stops all processes that it has started.
+/// Runs the benchmarks, and prints a table or JSON. Stops all child processes on a signal.
 async fn run(args: Args) -> Result<()> {
     // Check this first, because measuring takes minutes.
     if args.keep.as_deref().is_some_and(Path::exists) {

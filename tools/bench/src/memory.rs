@@ -16,7 +16,7 @@ use brigade_broker::{Broker, Options as BrokerOptions};
 /// Number of concurrent clients.
 const CLIENTS: u32 = 64;
 
-/// Results of the measurement.
+/// Results of the memory benchmark.
 #[derive(Debug, Serialize)]
 pub struct Figures {
     /// Number of archived orders.
@@ -59,7 +59,7 @@ pub async fn measure(archived: u32, stop: &CancellationToken) -> Result<Figures>
 }
 
 impl Figures {
-    /// Prints the table.
+    /// Prints the results as a table.
     pub fn print(&self) {
         println!("resident memory with {} archived orders", self.archived);
         for mib in &self.resident_mib {

@@ -11,7 +11,7 @@ use super::Spread;
 use super::load::Step;
 use curve::{Chart, Scale, Series};
 
-/// Writes the plots to a directory. Plots without figures are omitted.
+/// Writes the plots to a directory. Plots with no data are skipped.
 pub(super) fn write(figures: &Figures, dir: &Path) -> Result<()> {
     std::fs::create_dir_all(dir).with_context(|| format!("directory {}", dir.display()))?;
     let plots = [
@@ -51,7 +51,7 @@ fn latencies(figures: &Figures) -> Chart {
     by_clients(figures, "Latency of a write", "ms, median", |step| step.ms.p50)
 }
 
-/// Creates a chart that shows, for each duration, the percentage of trials that took no longer.
+/// Creates a chart of the cumulative distribution of trial durations.
 fn shares(title: &'static str, spreads: Vec<(&'static str, &Spread)>) -> Chart {
     let measured = spreads.into_iter().filter(|(_, spread)| !spread.values.is_empty());
     let series = measured.map(|(name, spread)| Series { name, points: curve::shares(&spread.values) });

@@ -119,7 +119,7 @@ pub(super) fn first_request() -> Result<ExchangeRequest> {
     })
 }
 
-/// Runs `clients_max` clients for `span`, each of which places one order after another. Returns the latency of each order, in milliseconds.
+/// Runs `clients_max` clients for `span`, each placing orders sequentially. Returns the latency of each order, in milliseconds.
 pub(super) async fn load(bench: &Arc<Bench>, run: &str, clients_max: usize, span: Duration) -> Result<Vec<f64>> {
     let until = Instant::now() + span;
     let mut clients = JoinSet::new();

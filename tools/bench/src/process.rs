@@ -63,7 +63,6 @@ pub(super) struct UsageMeasurement {
     began: Instant,
 }
 
-/// Measured resource usage.
 pub(super) struct ResourceUsage {
     /// CPU usage of each process, as a percentage of one core.
     pub(super) cpu_pct: Vec<f64>,

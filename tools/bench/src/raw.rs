@@ -1,4 +1,4 @@
-//! Measures the raw limits of this machine: disk, loopback, broker and process start. Other figures are compared with them.
+//! Measures the raw limits of this machine: disk, loopback, broker and process start. They are the baselines for the other results.
 
 use std::io::Write;
 use std::path::Path;
@@ -20,24 +20,23 @@ use super::broker::Broker;
 use super::http1::Connection;
 use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 
-/// Number of measurements for each limit.
-const TIMES: usize = 1_000;
-/// Number of process starts.
+/// Number of samples per limit.
+const SAMPLES: usize = 1_000;
+/// Number of samples for process startup time.
 const STARTS: usize = 20;
 /// Payload of writes and messages. It is about as large as the log entry for an order.
 const BYTES: [u8; 256] = [b'7'; 256];
-/// Maximum time for one message. The measurement fails if it takes longer.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// Timeout for one message. Exceeding it fails the benchmark.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Results of the measurement.
+/// Measured limits of this machine.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
-    /// Time to append and sync 256 bytes (fdatasync) in the directory for temporary files, which replicas and the compared systems also
-    /// use.
+    /// Time to append and sync 256 bytes (fdatasync) in the temporary directory, where all benchmarked systems store their data.
     pub(super) fdatasync_ms: Distribution,
     /// Time for a round trip of 256 bytes over one TCP connection on loopback.
     pub(super) tcp_ms: Distribution,
-    /// Time for a request and an empty response over one HTTP connection to a server that does nothing.
+    /// Round-trip time of an HTTP request to a no-op server over a persistent connection.
     pub(super) http_ms: Distribution,
     /// Name of the broker program.
     pub(super) broker: &'static str,
@@ -48,7 +47,7 @@ pub(super) struct Figures {
 }
 
 impl Figures {
-    /// Returns the faster of two measurements for each limit, because other work on the machine has disturbed the slower one.
+    /// Keeps the faster of two measurements for each limit, assuming that background load skewed the slower one.
     pub(super) fn or_faster(self, other: Self) -> Self {
         let faster = |a: Distribution, b: Distribution| if b.p50 < a.p50 { b } else { a };
         Self {
@@ -81,8 +80,8 @@ fn ms(began: Instant) -> f64 {
 
 fn fdatasync_ms(dir: &Path) -> Result<Distribution> {
     let mut file = tempfile::tempfile_in(dir)?;
-    let mut values = Vec::with_capacity(TIMES);
-    for _ in 0..TIMES {
+    let mut values = Vec::with_capacity(SAMPLES);
+    for _ in 0..SAMPLES {
         let began = Instant::now();
         file.write_all(&BYTES)?;
         file.sync_data()?;
@@ -101,8 +100,8 @@ async fn tcp_ms() -> Result<Distribution> {
         let mut bytes = BYTES;
         while server.read_exact(&mut bytes).await.is_ok() && server.write_all(&bytes).await.is_ok() {}
     });
-    let (mut values, mut bytes) = (Vec::with_capacity(TIMES), BYTES);
-    for _ in 0..TIMES {
+    let (mut values, mut bytes) = (Vec::with_capacity(SAMPLES), BYTES);
+    for _ in 0..SAMPLES {
         let began = Instant::now();
         client.write_all(&BYTES).await?;
         client.read_exact(&mut bytes).await?;
@@ -119,8 +118,8 @@ async fn http_ms() -> Result<Distribution> {
     let router = Router::new().fallback(any(|| std::future::ready(StatusCode::NO_CONTENT)));
     let server = tokio::spawn(axum::serve(listener, router).into_future());
     let mut connection = Connection::open(address).await?;
-    let mut values = Vec::with_capacity(TIMES);
-    for _ in 0..TIMES {
+    let mut values = Vec::with_capacity(SAMPLES);
+    for _ in 0..SAMPLES {
         let began = Instant::now();
         let response = connection.send("PUT", "/", "").await?;
         values.push(ms(began));
@@ -140,8 +139,8 @@ async fn mqtt_ms(dir: &Path) -> Result<Distribution> {
     let mut sender = Client::connect(Options::new(broker.url(), "bench-says"))?;
     wait_for_event(&mut sender, |event| matches!(event, Event::Connected { .. })).await?;
     wait_for_event(&mut receiver, |event| matches!(event, Event::Subscribed)).await?;
-    let mut values = Vec::with_capacity(TIMES);
-    for _ in 0..TIMES {
+    let mut values = Vec::with_capacity(SAMPLES);
+    for _ in 0..SAMPLES {
         let began = Instant::now();
         sender.publisher.publish(Publication::new("bench", BYTES.to_vec(), Qos::AtLeastOnce))?;
         wait_for_event(&mut receiver, |event| matches!(event, Event::Message(_))).await?;
@@ -153,7 +152,7 @@ async fn mqtt_ms(dir: &Path) -> Result<Distribution> {
 /// Waits for an event that satisfies `is_it`.
 async fn wait_for_event(client: &mut Client, is_it: impl Fn(&Event) -> bool) -> Result<()> {
     loop {
-        let next = timeout(PATIENCE, client.events.next()).await.context("the broker did not respond")?;
+        let next = timeout(TIMEOUT, client.events.next()).await.context("the broker did not respond")?;
         match next.context("the connection to the broker ended")? {
             event if is_it(&event) => return Ok(()),
             Event::Ended(error) => return Err(error.into()),

@@ -1,4 +1,4 @@
-//! The table. It shows each figure, the limit or system that it is compared with, and their ratio within this run.
+//! Builds the summary table, which shows each result, its baseline, and the ratio between them in this run.
 
 use serde::Serialize;
 
@@ -12,7 +12,7 @@ use super::{Distribution, Figures};
 pub(super) struct Row {
     /// Heading of the row's section.
     pub(super) section: &'static str,
-    /// Name of the figure.
+    /// Name of the metric.
     pub(super) what: String,
     /// Rate per second.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_formatted_with_about_three_digits() {
+    fn short_rounds_to_about_three_digits() {
         assert_eq!([0.0, 0.0123, 1.234, 12.34, 1_234.0].map(short), ["0", "0.012", "1.23", "12.3", "1234"]);
     }
 }

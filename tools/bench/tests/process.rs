@@ -1,5 +1,5 @@
-//! Tests the output and files of the command. Also tests that no processes remain after it has been stopped. The tests measure only the
-//! bare log, which takes a few seconds, and don't check the values.
+//! Tests the output and plots of `brigade-bench`, and that stopping it leaves no processes behind. The tests measure only the bare log,
+//! which takes a few seconds, and don't check the values.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -42,7 +42,7 @@ fn command_of(pid: u32) -> String {
     String::from_utf8_lossy(&command.unwrap_or_default()).into_owned()
 }
 
-/// Returns the process IDs of the bare log's replicas that were started by the given process.
+/// Returns the PIDs of the bare log replicas spawned by `parent`.
 fn replicas_of(parent: u32) -> Vec<u32> {
     let is_child = |pid: &u32| {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The command `brigade-check-history`.
+//! The `brigade-check-history` command.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

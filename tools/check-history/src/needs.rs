@@ -24,7 +24,7 @@ pub enum Need {
     BrokerKill,
     /// A broker lost its stored data.
     BrokerWipe,
-    /// A client did not learn the result of a write.
+    /// A write ended with an outcome unknown to the client.
     UnknownOutcome,
     /// All devices lost power.
     PowerCut,
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn every_need_has_a_name_and_is_not_met_by_empty_history() {
+    fn requirements_parse_by_name_and_fail_on_empty_history() {
         for (need, name) in Need::ALL {
             assert!(!need.is_met(&History::default()), "{name}");
             assert_eq!(name.parse(), Ok(need));

@@ -1,4 +1,4 @@
-//! Combines the two facts about each call to the order API: the request and the response.
+//! Pairs the request and response facts of each order API call.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub struct Call<'a> {
     pub from_ms: u64,
     /// Time of the response. None if the call may still take effect.
     pub to_ms: Option<u64>,
-    /// ID of the node that received the request.
+    /// ID of the target node.
     pub node: u64,
     pub ask: &'a Ask,
     /// Content of the response. None if the history does not contain it.

@@ -1,6 +1,6 @@
 //! The test bench. It acts as the controller of one device over a single connection, and records the device's messages.
 //!
-//! While waiting, the bench answers heartbeats as specified by `answers`. Otherwise, the device would switch to another broker.
+//! While waiting, the bench responds to heartbeats as configured in `answers`. Otherwise, the device would switch to another broker.
 
 use std::time::Duration;
 
@@ -17,27 +17,27 @@ use brigade_protocol::{
     Leaf, Lease, Message, Millis, Op, State, TaskLine, Topic, ZoneOp,
 };
 
-/// Minimum time limit for an immediate reaction. It allows for slow links and busy machines.
-const PATIENCE_MS: Millis = 3_000;
+/// Minimum timeout for responses that should be immediate. It allows for slow links and busy machines.
+const TIMEOUT_MS: Millis = 3_000;
 /// Maximum number of requests for the device's facts. The first ones may be lost while the device is switching to another broker.
 const FACTS_REQUESTS_MAX: u32 = 4;
-/// Time to listen for other controllers after a heartbeat, in milliseconds. A controller in charge answers heartbeats immediately.
+/// Time to listen for other controllers after a heartbeat, in milliseconds. A controller in charge responds to heartbeats immediately.
 const LISTEN_MS: Millis = 150;
-/// Time after which brokers discard an undelivered instruction, in milliseconds.
+/// How long brokers keep an undelivered instruction, in milliseconds.
 pub(super) const TTL_MS: Millis = 5_000;
 /// Maximum number of trace lines shown for a failure.
 const TRACE_LINES: usize = 14;
 /// Maximum length of a trace line, in characters.
 const TRACE_CHARS: usize = 360;
 
-/// How the bench answers heartbeats.
+/// How the bench responds to heartbeats.
 #[derive(Clone, Debug)]
 pub(super) struct Answers {
-    /// True if heartbeats are answered.
+    /// Whether to respond to heartbeats.
     pub(super) is_on: bool,
     /// Instructions listed in the leases. Their tasks may start.
     pub(super) open: Vec<InstructionId>,
-    /// True if the lease says that the zone is on hold.
+    /// Value of the `held` flag in leases.
     pub(super) held: bool,
     /// Duration of a lease.
     pub(super) l_ms: Millis,
@@ -72,7 +72,7 @@ pub(super) struct Bench {
     pub(super) reboot: Option<super::interruptions::Reboot>,
     /// True after a failed attempt to cut the device's connection. Further attempts would take half a minute each.
     pub(super) cannot_be_cut: bool,
-    /// True once a task has gone through all its states, so that there are enough messages for the rules that apply to every message.
+    /// True once a task has gone through all its states, which yields enough messages to check the per-message rules.
     pub(super) has_run_through_all_states: bool,
 }
 
@@ -113,14 +113,14 @@ impl Bench {
             let before = self.seen.heartbeats.last().map(|beat| beat.at);
             let is_there = |seen: &Seen| (seen.heartbeats.last().map(|beat| beat.at) != before).then_some(());
             self.wait_for("a heartbeat", patience_ms, is_there).await?;
-            // If another controller is active, it answers the heartbeat now. Listen for its answer before sending anything that could
-            // disturb it.
+            // If another controller is active, it responds to the heartbeat now. Listen for its response before sending anything that
+            // could disturb it.
             self.run_for(LISTEN_MS).await?;
             let fence = self.seen.state.as_ref().map_or(Epoch(0), |state| state.fence.epoch);
             self.epoch = self.epoch.max(fence).max(self.epoch_before);
             self.instruct(Op::FactsGet);
             met = self
-                .wait_for("conn, facts and state from the device", PATIENCE_MS, |seen| {
+                .wait_for("conn, facts and state from the device", TIMEOUT_MS, |seen| {
                     (seen.facts_live > 0 && seen.states_live > 0 && seen.conn.is_some()).then_some(())
                 })
                 .await;
@@ -161,9 +161,9 @@ impl Bench {
         self.facts().hb_ms
     }
 
-    /// Returns the time limit for an immediate reaction of the device.
+    /// Returns the timeout for device responses that should be immediate.
     pub(super) fn limit_ms(&self) -> Millis {
-        2 * self.hb_ms() + PATIENCE_MS
+        2 * self.hb_ms() + TIMEOUT_MS
     }
 
     /// Returns how long to wait when checking that the device does nothing. A faulty device would do something by its next heartbeat.
@@ -212,8 +212,8 @@ impl Bench {
         Ok(())
     }
 
-    /// Returns a state that reflects everything sent so far. To get it, the bench sends an instruction that has no effect, and waits for
-    /// the result. `state.get` would not work, because the requested state can't be distinguished from one that was already in transit.
+    /// Returns a state that reflects everything sent so far. To get it, the bench sends a no-op instruction, and waits for the result.
+    /// `state.get` would not work, because the requested state can't be distinguished from one that was already in flight.
     pub(super) async fn fresh_state(&mut self) -> Result<State, Stop> {
         let nothing = Attempt { id: "conform-nothing".parse().expect("letters and a dash are a valid ID"), att: 1 };
         let id = self.instruct(Op::Ack(nothing));
@@ -301,24 +301,24 @@ impl Bench {
         self.send_json(Leaf::Cmd, &String::from_utf8_lossy(&Message::from(cmd.clone()).encode()));
     }
 
-    /// Publishes text on a topic of the device, even if it is not a valid message.
+    /// Publishes `text` on one of the device's topics without validating it.
     pub(super) fn send_json(&mut self, leaf: Leaf, text: &str) {
         self.publish(&Topic::Device(self.options.device.clone(), leaf), text.as_bytes().to_vec());
     }
 
-    /// Answers a heartbeat as specified by `answers`.
+    /// Responds to a heartbeat as configured in `answers`.
     fn answer(&mut self, beat: &Heartbeat) {
         let Answers { open, held, l_ms, .. } = self.answers.clone();
         self.lease(Lease { boot: beat.boot, seq: beat.seq, epoch: self.epoch, l_ms, held, open });
     }
 
-    /// Answers the latest heartbeat with a lease for the given instructions.
+    /// Responds to the latest heartbeat with a lease for the given instructions.
     pub(super) fn lease_now(&mut self, open: &[InstructionId]) {
         let lease = self.lease_of_latest(open);
         self.lease(lease);
     }
 
-    /// Returns a lease that answers the latest heartbeat.
+    /// Builds a lease for the latest heartbeat.
     pub(super) fn lease_of_latest(&self, open: &[InstructionId]) -> Lease {
         let seq = self.seen.heartbeats.last().map_or(0, |beat| beat.heartbeat.seq);
         Lease { boot: self.seen.boot(), seq, epoch: self.epoch, l_ms: LEASE_MS, held: false, open: open.to_vec() }
@@ -328,7 +328,7 @@ impl Bench {
         self.publish(&Topic::Device(self.options.device.clone(), Leaf::Lease), Message::from(lease).encode());
     }
 
-    /// Adds an instruction to all future leases, and immediately answers the latest heartbeat.
+    /// Adds an instruction to all future leases, and immediately responds to the latest heartbeat.
     pub(super) fn allow_start(&mut self, id: InstructionId) {
         self.answers.open.push(id);
         self.lease_now(&self.answers.open.clone());
@@ -399,7 +399,7 @@ impl Bench {
         done.map_err(Stop::Skipped)
     }
 
-    // The trace
+    // Tracing
 
     fn note(&mut self, way: &str, leaf: Leaf, text: &str) {
         let cut: String = text.chars().take(TRACE_CHARS).collect();
@@ -412,7 +412,7 @@ impl Bench {
         self.lateness.reset();
     }
 
-    /// Returns the last lines of the trace. If timers on this machine were late, another line says by how much.
+    /// Returns the tail of the trace, followed by a warning if local timers lagged.
     pub(super) fn trace(&self) -> Vec<String> {
         let late = self
             .is_late()
@@ -420,7 +420,7 @@ impl Bench {
         self.trace[self.trace.len().saturating_sub(TRACE_LINES)..].iter().cloned().chain(late).collect()
     }
 
-    /// True if, since the check began, timers on this machine have been late enough to distort the timing of heartbeats.
+    /// True if local timer lag during this check was large enough to distort heartbeat timing.
     pub(super) fn is_late(&self) -> bool {
         self.lateness.ms() > (self.hb_ms() / 10).clamp(15, 100)
     }

@@ -1,4 +1,4 @@
-//! Connections to the broker: the bench's own, those of additional clients, and one with the device's client ID.
+//! Opens broker connections for the bench, for additional clients, and for impersonating the device.
 
 use super::bench::Bench;
 use super::{Error, Options, Stop};

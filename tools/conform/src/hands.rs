@@ -9,7 +9,7 @@ use super::connections::connect_as;
 use brigade_mqtt::{Publication, Qos};
 use brigade_protocol::{Lane, Millis};
 
-/// A function that performs a manual step. If it can't, the error says why.
+/// Callback that performs a manual step, or returns an error message.
 pub type Deed = Box<dyn FnMut() -> Result<(), String> + Send>;
 
 /// How a manual step is performed.
@@ -19,10 +19,10 @@ pub enum Hand {
     #[default]
     Missing,
     Command(String),
-    /// By a person, who is asked at the terminal.
+    /// Prompt the user at the terminal.
     Person,
     Call(Deed),
-    /// By changing the simulation. This works only for simulated devices (docs/devices/firmware.md).
+    /// Update the simulated world. This works only for simulated devices (docs/devices/firmware.md).
     World(Box<Options>),
 }
 
@@ -33,17 +33,17 @@ pub struct Hands {
     pub power_cycle: Hand,
     /// Puts a pizza, or anything that the sensor mistakes for one, into the first slot of an oven.
     pub load: Hand,
-    /// Empties that slot.
+    /// Empties the oven's first slot.
     pub clear: Hand,
     /// Checks whether the machine is standing still. Returns Ok if it is.
     pub still: Hand,
 }
 
-/// Time allowed for a manual step, in milliseconds. A person may have to react, or a machine to move.
+/// Timeout for a manual step, in milliseconds. It leaves time for a person to react or a machine to move.
 pub(super) const HAND_MS: Millis = 30_000;
 
 impl Hand {
-    /// Performs this step. If that fails, the error says why.
+    /// Performs the step, or returns an error message.
     pub(super) async fn work(&mut self, word: &str, lane: Lane) -> Result<(), String> {
         match self {
             Self::Missing => Err(format!("this check needs a manual step: {}", option(word))),
@@ -89,7 +89,7 @@ async fn run(command: &str) -> Result<(), String> {
     if ended.status.success() { Ok(()) } else { Err(format!("{command}: {} {said}", ended.status)) }
 }
 
-/// Asks a person at the terminal to perform the step. Enter confirms it; any other input skips it.
+/// Prompts the user to perform the step. Enter confirms it; any other input skips it.
 async fn ask(word: String) -> Result<(), String> {
     let asked = tokio::task::spawn_blocking(move || {
         let what = match word.as_str() {

@@ -38,7 +38,7 @@ pub(super) struct Cut {
 }
 
 impl Bench {
-    /// Cuts the device's connection, publishes `kept` while the device is disconnected, and waits until it is back.
+    /// Cuts the device's connection, publishes `kept` while the device is disconnected, and waits until it reconnects.
     pub(super) async fn cut(&mut self, kept: Vec<Publication>) -> Result<Cut, Stop> {
         if self.cannot_be_cut {
             return super::skip("the device's connection can't be cut: see C2");
@@ -69,7 +69,7 @@ impl Bench {
             }
         };
         for publication in kept {
-            // Wait for the acknowledgement, so that the broker has the message before the device returns.
+            // Wait for the acknowledgement, so that the broker has the message before the device reconnects.
             let _ = client.publisher.publish_acknowledged(publication).await;
         }
         client.close(Duration::from_millis(500)).await;

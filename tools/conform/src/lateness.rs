@@ -1,4 +1,4 @@
-//! Measures by how much timers on this machine are late. Otherwise, the bench might blame the device for such delays.
+//! Measures timer lag on this machine, so that the bench does not blame the device for local delays.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,7 +8,7 @@ use tokio::task::JoinHandle;
 
 use brigade_protocol::Millis;
 
-/// Interval of the measurement.
+/// Sampling interval.
 const TICK: Duration = Duration::from_millis(10);
 
 /// Maximum delay since the last reset, as measured by a task that should run every 10 ms.

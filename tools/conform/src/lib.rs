@@ -48,7 +48,7 @@ pub struct Options {
     pub patience_ms: Millis,
 }
 
-/// Reason why no report could be produced.
+/// An error that prevents the run from producing a report.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The broker can't be reached, or the connection was lost.
@@ -69,7 +69,7 @@ pub enum Error {
     )]
     Busy {
         kitchen: Id,
-        /// Epoch of that controller.
+        /// Epoch of the other controller.
         epoch: Epoch,
     },
     /// The rule does not exist.
@@ -138,7 +138,7 @@ pub async fn run(options: Options, hands: Hands, mut tell: impl FnMut(&Finding))
     Ok(report)
 }
 
-/// Sorts findings into the order of the document.
+/// Sorts findings by rule, in specification order.
 fn in_order(mut findings: Vec<Finding>, asked: &[Rule]) -> Vec<Finding> {
     findings.sort_by_key(|finding| asked.iter().position(|rule| rule.id == finding.rule));
     findings
@@ -156,11 +156,10 @@ fn asked(only: &[String]) -> Result<Vec<Rule>, Error> {
     Ok(all.into_iter().filter(|rule| only.is_empty() || only.iter().any(|name| is_named(rule, name))).collect())
 }
 
-/// Maximum number of attempts to check a rule. A failed check is repeated only if timers on this machine were late.
+/// Maximum number of attempts per rule. A failed check is retried only if local timers lagged.
 const TRIES: u32 = 6;
 
-/// Checks one rule on an idle device. If the check fails while timers on this machine are running late, it is repeated, because the delay
-/// may have caused the failure.
+/// Checks one rule on an idle device. Retries a failed check if local timers lagged, because the lag may have caused the failure.
 async fn try_rule(bench: &mut Bench, check: &Check, rule: &Rule) -> Result<Finding, Error> {
     let begun = clock::boottime_ms();
     let mut tried = try_once(bench, check).await;
@@ -206,7 +205,7 @@ fn report(bench: &Bench, findings: Vec<Finding>, took_ms: u64) -> Report {
     }
 }
 
-/// Checks that every rule in the document is listed exactly once, either as a check or as not checkable, and that no unknown rule is
+/// Checks that every rule in the specification is listed exactly once, either as a check or as not checkable, and that no unknown rule is
 /// listed.
 pub fn coverage() -> Result<(), String> {
     let ids: BTreeSet<String> = rules().into_iter().map(|rule| rule.id).collect();

@@ -1,4 +1,4 @@
-//! The command `brigade-conform`. It prints the report as text or JSON.
+//! The `brigade-conform` command. Prints the report as text or JSON.
 
 use std::io::IsTerminal;
 use std::path::PathBuf;
@@ -43,7 +43,7 @@ struct Args {
     /// Check only the given rule (R4.2) or group of rules (R4); repeatable
     #[arg(long, value_name = "RULE", value_delimiter = ',')]
     only: Vec<String>,
-    /// Shell command that switches the device's power off and on again
+    /// Shell command that power-cycles the device
     #[arg(long, value_name = "COMMAND")]
     power_cycle: Option<String>,
     /// Shell command that exits with 0 if the machine is standing still after a power cycle

@@ -1,4 +1,4 @@
-//! The report: one finding for each rule, as text for people or as JSON for scripts.
+//! The conformance report: one finding per rule, rendered as text or JSON.
 
 use std::fmt::Write;
 
@@ -32,7 +32,7 @@ pub enum Verdict {
 pub struct Finding {
     /// ID of the rule.
     pub rule: String,
-    /// Link to the rule's section in the document.
+    /// Link to the rule's section in the protocol specification.
     pub section: String,
     /// Text of the rule.
     pub says: String,

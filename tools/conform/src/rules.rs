@@ -1,21 +1,21 @@
-//! The rules for devices, read from docs/devices/protocol.md itself, so that a report quotes the exact text.
+//! Extracts the device rules from docs/devices/protocol.md, so that reports quote the exact text.
 //!
 //! A rule begins with its ID in backticks (`R4.2`). It ends before the next ID or at the end of its paragraph.
 
-/// Text of the document, embedded when this program is built.
+/// The protocol specification, embedded at compile time.
 const PROTOCOL: &str = include_str!("../../../docs/devices/protocol.md");
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rule {
     /// ID, such as `R4.2`.
     pub id: String,
-    /// Anchor of its section in docs/devices/protocol.md.
+    /// Anchor of the rule's section in docs/devices/protocol.md.
     pub section: String,
     /// Text of the rule.
     pub says: String,
 }
 
-/// Returns all rules, in the order of the document.
+/// Returns all rules in document order.
 pub fn rules() -> Vec<Rule> {
     let mut rules: Vec<Rule> = Vec::new();
     let (mut section, mut is_open, mut is_code) = (String::new(), false, false);

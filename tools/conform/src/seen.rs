@@ -5,7 +5,7 @@ use brigade_protocol::{
     Attempt, CommandResult, Conn, ConnState, Epoch, Facts, Heartbeat, InstructionId, Message, Millis, State, TaskState,
 };
 
-/// Maximum number of heartbeats that are kept.
+/// Maximum number of heartbeats to keep.
 const BEATS_MAX: usize = 256;
 
 /// A heartbeat and the time of its arrival.

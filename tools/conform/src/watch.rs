@@ -21,7 +21,7 @@ pub(super) struct Watch {
     conn: Option<Conn>,
     beat: Option<Heartbeat>,
     acknowledged: BTreeSet<Attempt>,
-    /// True if the connection has been lost since the last state, so that some states may be missing.
+    /// True if the connection dropped since the last state, in which case some states may be missing.
     is_gap: bool,
     violations: BTreeMap<&'static str, (String, String)>,
 }

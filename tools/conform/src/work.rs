@@ -1,4 +1,4 @@
-//! Tasks that each kind of device can run without a kitchen, and functions that reset the device.
+//! Builds and runs standalone test tasks for each kind of device, and resets the device between checks.
 
 use super::bench::Bench;
 use super::hands::HAND_MS;
@@ -9,11 +9,11 @@ use brigade_protocol::{
     Params, Setting, TaskStart, TaskState, ZoneOp,
 };
 
-/// Time within which a task must start, unless a check sets another time.
+/// Default `start_within_ms` for test tasks.
 const START_WITHIN_MS: Millis = 600_000;
-/// Duration of a task that must be observed while it is running.
+/// Task duration long enough to observe the task running.
 pub(super) const LONG_MS: Millis = 1_500;
-/// Duration of a task that should end soon.
+/// Task duration for checks that need the task to finish quickly.
 pub(super) const SHORT_MS: Millis = 60;
 
 impl Bench {
@@ -71,7 +71,7 @@ impl Bench {
         }
     }
 
-    /// Creates a task that becomes due `delay_ms` after its acceptance.
+    /// Creates a task that becomes due `delay_ms` after it is accepted.
     pub(super) fn task_after(&mut self, delay_ms: Millis, ms: Millis) -> TaskStart {
         TaskStart { after: Some(After::Delay { ms: delay_ms }), ..self.task(ms) }
     }
@@ -149,7 +149,7 @@ impl Bench {
         self.wait_for(&expected, limit_ms, |seen| seen.task(attempt).filter(|st| st.is_over())).await
     }
 
-    /// Returns the maximum time until a task ends. This includes its watchdog limit.
+    /// Returns the timeout for a task to end, including its watchdog limit.
     fn end_limit_ms(&self) -> Millis {
         let max_ms = self.facts().action(self.action()).map_or(0, |action| action.max_ms);
         max_ms + self.limit_ms()

@@ -1,4 +1,4 @@
-//! Parts of the OpenAPI description that many routes share: headers, and the problems that depend only on a route's parameters and body.
+//! Adds the shared parts of the OpenAPI description: common headers, and the problem types implied by a route's parameters and body.
 
 use axum::body::Bytes;
 use serde_json::json;
@@ -13,7 +13,7 @@ pub fn text(description: &utoipa::openapi::OpenApi) -> Bytes {
     format!("{:#}\n", complete(description, &conventions)).into()
 }
 
-/// Returns the problems that every route with these parameters and this kind of body can return.
+/// Returns the problem types implied by a route's parameters and body.
 fn problems(shape: &Shape) -> Vec<Kind> {
     let mut kinds = vec![Kind::TimeLimit];
     if !shape.is_open {

@@ -1,4 +1,4 @@
-//! Middleware for all requests: a time limit and metrics.
+//! Middleware that applies a timeout to every request and records metrics.
 
 use std::time::Duration;
 
@@ -11,21 +11,21 @@ use crate::Backend;
 
 use super::problems::{Kind, Problem};
 
-/// Time limit for ordinary requests; longer than any transaction. `WAITING_LIMIT` applies to requests that wait for changes.
-const REQUEST_LIMIT: Duration = Duration::from_secs(15);
-/// Time limit for requests that wait: longer than the longest exchange and the longest poll.
-const WAITING_LIMIT: Duration = Duration::from_secs(75);
+/// Timeout for ordinary requests; longer than any transaction. Long polls use `LONG_POLL_TIMEOUT`.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+/// Timeout for long polls; exceeds the maximum wait of both exchanges and order polls.
+const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(75);
 
-/// Applies the time limit to a request and records its metrics.
+/// Applies the timeout to a request and records its metrics.
 pub async fn edge(State(_): State<Backend>, request: Request, next: Next) -> Response {
     let started = Instant::now();
     let is_read = request.method().is_safe();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());
     let limit = match route.as_str() {
-        "/v1/kitchens/{id}/exchange" | "/v1/orders/{id}" => WAITING_LIMIT,
-        _ => REQUEST_LIMIT,
+        "/v1/kitchens/{id}/exchange" | "/v1/orders/{id}" => LONG_POLL_TIMEOUT,
+        _ => REQUEST_TIMEOUT,
     };
-    // For a stream, the limit applies only until the response headers are sent.
+    // For a stream, the timeout applies only until the response headers are sent.
     let response = timeout(limit, next.run(request)).await.unwrap_or_else(|_| too_slow().into_response());
     let (kind, status) = (if is_read { "read" } else { "write" }, response.status().as_u16().to_string());
     metrics::counter!("brigade_backend_http_requests_total", "kind" => kind, "route" => route.clone(), "status" => status)

@@ -1,4 +1,4 @@
-//! Escalations: devices that failed too often, as reported by kitchens. An operator acknowledges them.
+//! Endpoints to list and acknowledge escalations. A kitchen raises one when a device fails too often.
 
 use axum::Json as JsonBody;
 use axum::extract::State;

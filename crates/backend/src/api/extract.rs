@@ -70,7 +70,7 @@ where
     }
 }
 
-/// Creates the problem for a token with the wrong role. Logs it, because it may be an attempt to gain unauthorized access.
+/// Builds the 403 response for a token with the wrong role, and logs it as a possible unauthorized access attempt.
 pub fn forbidden(holder: &Holder, needed: &str) -> Problem {
     let (role, name) = (holder.role.as_str(), &holder.name);
     tracing::warn!(role, name, "Rejected the token of {role} {name}: the request requires a token for {needed}");

@@ -24,7 +24,7 @@ use super::views::{HistoryMessage, HistoryView};
 
 /// Maximum duration of a long poll, in seconds.
 pub const WAIT_S_MAX: u64 = 60;
-/// Waits until the order's revision is greater than `after`, but at most `wait_s` seconds, and returns the order.
+/// Returns the order once its revision exceeds `after`, or after `wait_s` seconds.
 pub async fn wait_for(backend: &Backend, id: &protocol::Id, after: u64, wait_s: u64) -> Result<OrderRow, Problem> {
     let until = Instant::now() + Duration::from_secs(wait_s);
     let mut signal = backend.signals().subscribe_to_order(id);

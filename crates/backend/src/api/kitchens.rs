@@ -1,4 +1,4 @@
-//! Kitchens: registration, tokens, status, the menu and statistics.
+//! Endpoints to manage kitchens and their tokens, and to read the menu and statistics.
 
 use std::collections::BTreeMap;
 
@@ -209,7 +209,7 @@ pub struct Menu {
 pub struct MenuItem {
     /// Name of the recipe.
     recipe: String,
-    /// Number of kitchens that offer it.
+    /// Number of kitchens that offer the recipe.
     kitchens: u64,
     /// Time until the pizza is ready in the fastest kitchen, in milliseconds (95th percentile).
     ready_in_ms: u64,
@@ -240,14 +240,14 @@ pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody
     JsonBody(Menu { items: items.into_values().collect() })
 }
 
-/// Counters of the backend and the kitchens.
+/// Backend and kitchen counters.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Statistics {
     /// Number of orders in each status.
     orders: BTreeMap<String, u64>,
     /// Totals for all kitchens. They include local orders.
     sum: BTreeMap<String, u64>,
-    /// Counters of each kitchen, since the kitchen was created.
+    /// Per-kitchen counters, cumulative since each kitchen was created.
     kitchens: BTreeMap<String, BTreeMap<String, u64>>,
 }
 

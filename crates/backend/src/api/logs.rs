@@ -1,4 +1,4 @@
-//! Log lines from all kitchens, filtered by kitchen, order or device.
+//! Endpoint to list kitchen logs, filtered by kitchen, order or device.
 
 use axum::Json as JsonBody;
 use axum::extract::State;

@@ -219,7 +219,7 @@ pub struct Decision {
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Decided {
-    /// Give up the order. The client sees that it failed.
+    /// Abandon the order. The client sees it as failed.
     Fail,
     /// Keep waiting, because the kitchen may reconnect.
     Wait,

@@ -1,4 +1,5 @@
-//! The backend's problems: RFC 9457 documents with stable types. Problems that also exist in the kitchen's API have the same names there.
+//! The backend's error responses: RFC 9457 documents with stable types. Problems that also exist in the kitchen's API have the same names
+//! there.
 
 use axum::http::HeaderValue;
 use axum::http::header::WWW_AUTHENTICATE;
@@ -49,20 +50,20 @@ problems! {
     UnknownRecipe = 422 "unknown-recipe" "Recipe not on the menu",
     /// The ID or key was already used for a different order.
     IdempotencyKeyReused = 422 "idempotency-key-reused" "Idempotency key already used",
-    /// Every kitchen would be too late.
+    /// No kitchen can deliver the order in time.
     CapacityExceeded = 429 "capacity-exceeded" "Capacity exceeded",
     /// No kitchen can currently make the order.
     NoKitchen = 503 "no-kitchen" "No kitchen available",
-    /// The maximum number of streams is open.
+    /// Too many event streams are open.
     TooManyStreams = 503 "too-many-streams" "Too many event streams",
-    /// The request took too long.
+    /// The request timed out.
     TimeLimit = 503 "time-limit" "Request timed out",
     /// The database is not responding.
     Storage = 503 "storage" "Database unavailable",
 }
 
 impl Problem {
-    /// Creates the problem for a missing or unknown token.
+    /// Builds the 401 response for a missing or unknown token.
     pub fn unauthenticated(detail: &str) -> Self {
         Self::new(Kind::Unauthenticated, detail).with_header(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))
     }

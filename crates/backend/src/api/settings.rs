@@ -1,5 +1,5 @@
-//! Configuration of the kitchens: one document for all, and optional ones for individual kitchens. Each has a version and is always
-//! replaced as a whole.
+//! Endpoints for the global kitchen configuration and optional per-kitchen overrides. Each document has a version and is always replaced
+//! as a whole.
 
 use std::borrow::Cow;
 

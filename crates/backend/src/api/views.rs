@@ -21,7 +21,7 @@ pub struct OrderView {
     pub status: State,
     /// Simplified status: new, in_progress, completed or failed.
     pub classic_status: &'static str,
-    /// Kitchen that has the order or finished it.
+    /// Kitchen that is handling the order, or that completed it.
     pub kitchen: Option<String>,
     /// Number of times that the order has been assigned to a kitchen.
     pub assignment: u64,
@@ -100,7 +100,7 @@ pub struct HistoryView {
     pub assignment: u64,
     /// Description of the change.
     pub what: String,
-    /// Why the kitchen was chosen: its estimates, and up to five other kitchens with the reason why each was not chosen.
+    /// Why the kitchen was chosen: its estimates, and up to five other kitchens with the reason each was passed over.
     #[schema(value_type = Option<Object>)]
     pub why_this_kitchen: Option<Value>,
 }
@@ -234,7 +234,7 @@ impl LogView {
 /// A device that failed too often.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct EscalationView {
-    /// Number of the escalation.
+    /// Escalation ID.
     pub id: u64,
     /// ID of the kitchen.
     pub kitchen: String,
@@ -242,11 +242,11 @@ pub struct EscalationView {
     pub device: String,
     /// Number of failures.
     pub failures: u64,
-    /// Period in which the failures happened, in milliseconds.
+    /// Time window in which the failures occurred, in milliseconds.
     pub within_ms: u64,
     /// Time when the backend received the escalation, according to the backend's wall clock.
     pub at: String,
-    /// Name of the person who acknowledged it.
+    /// Name of the person who acknowledged the escalation.
     pub acknowledged_by: Option<String>,
 }
 

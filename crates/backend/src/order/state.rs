@@ -1,4 +1,4 @@
-//! The states of an order, their names on the wire and in the database, and the four classic statuses.
+//! Defines the order states, and maps them to their serialized names and to the four classic statuses.
 
 use std::fmt;
 use std::str::FromStr;
@@ -25,7 +25,7 @@ pub enum State {
     Collected,
     /// The order was cancelled.
     Cancelled,
-    /// The order failed in its kitchen, or was given up because the kitchen was unreachable.
+    /// The order failed in its kitchen, or was abandoned because the kitchen was unreachable.
     Failed,
 }
 
@@ -68,7 +68,7 @@ impl State {
         }
     }
 
-    /// Returns true if the order has not been finished, cancelled or given up.
+    /// Returns true until the order is ready, is cancelled or fails.
     pub fn is_open(self) -> bool {
         match self {
             Self::Waiting | Self::Assigned | Self::Accepted | Self::Starting | Self::InProgress => true,

@@ -7,14 +7,14 @@ use brigade_protocol::Id;
 use super::{Error, Store, int, number, text};
 
 impl Store {
-    /// Returns the number, kitchen and order of each change after number `after`, in ascending order.
+    /// Returns the changes after sequence number `after`, oldest first, as (sequence number, kitchen, order).
     pub async fn changes(&self, after: u64) -> Result<Vec<(u64, String, String)>, Error> {
         let sql = "SELECT seq, kitchen, order_id FROM changes WHERE seq > $1 ORDER BY seq LIMIT 10000";
         let rows = sqlx::query(sql).bind(int(after)).fetch_all(&self.read).await?;
         rows.iter().map(|row| Ok((number(row, "seq")?, text(row, "kitchen")?, text(row, "order_id")?))).collect()
     }
 
-    /// Returns the number of the last change, or 0.
+    /// Returns the sequence number of the last change, or 0.
     pub async fn last_change(&self) -> Result<u64, Error> {
         let sql = "SELECT CAST(COALESCE(MAX(seq), 0) AS BIGINT) AS seq FROM changes";
         number(&sqlx::query(sql).fetch_one(&self.read).await?, "seq")

@@ -8,13 +8,13 @@ use brigade_protocol::Id;
 
 use super::{Error, Store, id, int, number, text};
 
-/// A row of the table `claims`.
+/// A row of the `claims` table.
 #[derive(Clone, Debug)]
 pub struct Claim {
     pub kitchen: Id,
     /// ID of the instance that polls the kitchen.
     pub instance: String,
-    /// Incremented each time that instance renews the claim.
+    /// Incremented each time the claim is renewed.
     pub beat: u64,
 }
 
@@ -30,8 +30,8 @@ impl Store {
     }
 }
 
-/// Claims a kitchen that has no claim, or takes over an existing claim if its beat is still `seen_beat`. Returns false if another instance was
-/// faster.
+/// Claims a kitchen that has no claim, or takes over an existing claim if its beat is still `seen_beat`. Returns false if another instance
+/// won the race.
 pub async fn claim(
     connection: &mut AnyConnection,
     kitchen: &Id,

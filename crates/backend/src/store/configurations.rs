@@ -1,11 +1,11 @@
-//! Configurations: one document for all kitchens, and optional ones for individual kitchens. All documents share one version counter.
+//! Stores the global configuration and optional per-kitchen overrides. All documents share one version counter.
 
 use sqlx::AnyConnection;
 
 use super::{Error, Store, int, json, number, text, to_json};
 use crate::configuration::Document;
 
-/// A row of the table `configurations`.
+/// A row of the `configurations` table.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StoredConfiguration {
     /// Version of the document; 0 if it has never been written.
@@ -24,7 +24,7 @@ impl Store {
         })
     }
 
-    /// Returns the kitchen and version of each document. The kitchen is `""` for the document that applies to all kitchens.
+    /// Returns the kitchen and version of each document. The kitchen is `""` for the global document.
     pub async fn configuration_versions(&self) -> Result<Vec<(String, u64)>, Error> {
         let rows = sqlx::query("SELECT kitchen, version FROM configurations").fetch_all(&self.read).await?;
         rows.iter().map(|row| Ok((text(row, "kitchen")?, number(row, "version")?))).collect()

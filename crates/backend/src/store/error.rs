@@ -18,7 +18,7 @@ pub enum Error {
     /// A row contains a value that this program never writes.
     #[error("the database contains an invalid value: {0}")]
     Content(String),
-    /// Other writers changed the same row on every attempt.
+    /// Every attempt conflicted with a concurrent write to the same row.
     #[error("other writers kept changing the same row: try again")]
     Contention,
 }

@@ -1,4 +1,4 @@
-//! Kitchens: their registration, their latest report, and the exchange counter (`beat`).
+//! Stores each kitchen's registration, latest report and exchange counter (`beat`).
 
 use serde::{Deserialize, Serialize};
 use sqlx::AnyConnection;
@@ -19,7 +19,6 @@ pub struct Registration {
     pub id: Id,
     /// Display name.
     pub name: String,
-    /// Location.
     pub place: Option<Place>,
     /// Side that opens the connection.
     pub mode: Mode,
@@ -56,7 +55,7 @@ impl Mode {
     }
 }
 
-/// A row of the table `kitchens`.
+/// A row of the `kitchens` table.
 #[derive(Clone, Debug)]
 pub struct KitchenRow {
     pub registration: Registration,
@@ -68,19 +67,19 @@ pub struct KitchenRow {
     pub stamp: u64,
     /// Identifies the series in which the kitchen's outcomes are numbered.
     pub series: String,
-    /// Number of the last outcome stored.
+    /// Sequence number of the last stored outcome.
     pub cursor: u64,
     /// Index of the last log line stored.
     pub logs_cursor: u64,
     /// Latest report. None before the first one.
     pub report: Option<Report>,
-    /// Recipes in the last report that contained any.
+    /// Most recent non-empty menu reported by the kitchen.
     pub menu: Vec<Id>,
     /// Wall-clock time of the last contact, in milliseconds since 1970; 0 before the first contact.
     pub contact_wall: u64,
     /// Configuration version that the kitchen is using.
     pub configuration: u64,
-    /// Why the kitchen rejected part of that version; empty if it accepted everything.
+    /// Why the kitchen rejected part of the configuration; empty if it accepted everything.
     pub configuration_refused: String,
 }
 
@@ -92,7 +91,7 @@ pub struct Beat {
     pub beat: u64,
     /// Longest lease ever granted to the kitchen, in milliseconds.
     pub lease_ms: u64,
-    /// If this has changed, the other columns may have changed too.
+    /// Change counter, used to detect that a cached row is stale.
     pub stamp: u64,
     /// Wall-clock time of the last contact, in milliseconds since 1970.
     pub contact_wall: u64,
@@ -201,7 +200,7 @@ pub async fn increment_beat(
     lease_ms: u64,
     wall: u64,
 ) -> Result<Option<KitchenRow>, Error> {
-    // Keep the longest lease, because the answer that granted it may not have reached the kitchen yet.
+    // Keep the longest lease, because the response that granted it may not have reached the kitchen yet.
     let sql = "UPDATE kitchens SET beat = beat + 1, lease_ms = CASE WHEN lease_ms < $1 THEN $1 ELSE lease_ms END, contact_wall = $2 \
                WHERE id = $3 AND retired = 0";
     let query = sqlx::query(sql).bind(int(lease_ms)).bind(int(wall)).bind(kitchen.as_str());

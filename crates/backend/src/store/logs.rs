@@ -25,7 +25,7 @@ pub struct LogFilter {
     /// Only lines about this device.
     #[serde(default)]
     pub device: String,
-    /// Only lines after this number. Use `next` from the previous page.
+    /// Only lines after this sequence number. Use `next` from the previous page.
     #[serde(default)]
     pub after: u64,
     /// Maximum number of lines, 1 to 1000; the default is 100.
@@ -34,7 +34,7 @@ pub struct LogFilter {
     pub limit: Option<u32>,
 }
 
-/// A row of the table `logs`.
+/// A row of the `logs` table.
 #[derive(Clone, Debug)]
 pub struct StoredLine {
     /// Sequence number in this database.
@@ -53,11 +53,11 @@ pub struct Escalation {
     pub device: String,
     /// Number of failures.
     pub failures: u64,
-    /// Period in which the failures happened, in milliseconds.
+    /// Time window in which the failures occurred, in milliseconds.
     pub within_ms: u64,
     /// Wall-clock time when the backend received the escalation, in milliseconds since 1970.
     pub wall: u64,
-    /// Name of the person who acknowledged it; empty if open.
+    /// Name of the person who acknowledged the escalation; empty if open.
     pub acknowledged_by: String,
 }
 
@@ -114,7 +114,6 @@ impl Store {
 /// Maximum number of lines inserted by one statement. Inserting 500 lines one by one would take too many round trips.
 const LINES: usize = 50;
 
-/// Stores log lines.
 pub async fn add_logs(
     connection: &mut AnyConnection,
     kitchen: &Id,
@@ -141,7 +140,6 @@ pub async fn add_logs(
     Ok(())
 }
 
-/// Stores an escalation.
 pub async fn add_escalation(
     connection: &mut AnyConnection,
     kitchen: &Id,

@@ -12,7 +12,7 @@ use super::changes::note;
 use super::history::add_history;
 use super::{Error, Store, flag, id, int, json, maybe_id, number, text, to_json};
 
-/// A row of the table `orders`.
+/// A row of the `orders` table.
 #[derive(Clone, Debug)]
 pub struct OrderRow {
     /// ID chosen by the client.
@@ -70,7 +70,7 @@ pub struct OrderFilter {
     pub states: Vec<State>,
     /// Only this kitchen's orders.
     pub kitchen: Option<Id>,
-    /// Only orders that come before the order with this placement time (wall clock) and ID.
+    /// Pagination cursor: only orders before this (wall-clock placement time, ID) pair.
     pub before: Option<(u64, Id)>,
     /// Maximum number of orders.
     pub limit: u32,
@@ -102,7 +102,6 @@ pub(super) fn word(kitchen: &Option<Id>) -> &str {
 }
 
 impl Store {
-    /// Returns one order.
     pub async fn order(&self, order: &Id) -> Result<Option<OrderRow>, Error> {
         order_in(&mut *self.read.acquire().await?, order).await
     }
@@ -179,7 +178,7 @@ pub async fn insert_order(connection: &mut AnyConnection, new: &NewOrder, wall: 
     Ok(true)
 }
 
-/// Changes an order if its revision is still that of `row`. Returns false if another change came first.
+/// Updates an order if its revision still matches `row`. Returns false on a conflict.
 pub async fn change_order(
     connection: &mut AnyConnection,
     row: &OrderRow,

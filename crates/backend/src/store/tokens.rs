@@ -11,16 +11,16 @@ use super::{Error, Store, int, text};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Orders only.
+    /// May access orders only.
     Client,
-    /// The exchange for one kitchen.
+    /// May call the exchange endpoint for one kitchen.
     Kitchen,
-    /// Everything except exchanges.
+    /// May access everything except the exchange endpoint.
     Operator,
 }
 
 impl Role {
-    /// Returns the name used in the database and in problems.
+    /// Returns the name used in the database and in error responses.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Client => "client",
@@ -42,7 +42,6 @@ pub struct Holder {
     pub name: String,
 }
 
-/// Generates a new token.
 pub fn new_token() -> String {
     secret::draw("bg_")
 }

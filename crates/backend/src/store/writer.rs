@@ -11,7 +11,7 @@ use super::Error;
 
 /// Maximum number of jobs in one transaction. This limits how long callers wait.
 const GROUP_MAX: usize = 128;
-/// Maximum number of queued jobs. If the queue is full, callers wait. Each job belongs to an open request.
+/// Maximum number of queued jobs. If the queue is full, callers wait. Each job belongs to an in-flight request.
 const QUEUE_MAX: usize = 4_096;
 
 /// Sends the job's result to the caller. The argument is the result of the commit.

@@ -37,7 +37,7 @@ pub struct FakeKitchen {
 pub struct HeldOrder {
     pub assignment: u64,
     pub progress: Progress,
-    /// Number of the outcome that reported STARTING.
+    /// Sequence number of the outcome that reported STARTING.
     pub starting: Option<u64>,
 }
 
@@ -86,7 +86,7 @@ impl FakeKitchen {
         }
     }
 
-    /// Processes an answer: starts the orders whose STARTING report was acknowledged, and accepts new orders.
+    /// Processes a response: starts the orders whose STARTING report was acknowledged, and accepts new orders.
     pub fn receive(&mut self, answer: &ExchangeAnswer) {
         self.lease_until = self.lease_until.max(answer.as_of + answer.lease_ms);
         self.feed.retain(|outcome| outcome.number > answer.acknowledged);

@@ -65,7 +65,7 @@ both! {
         assert_eq!(site.first.status("o1").await, "READY");
     }
 
-    async fn kitchen_keeps_order_if_it_reconnects_just_before_lease_expires(site: Site) {
+    async fn reconnecting_just_before_lease_expiry_prevents_reassignment(site: Site) {
         let (mut one, mut two) = two_kitchens(&site).await;
         site.advance(309_000, &mut two).await;
         one.turn(0).await;

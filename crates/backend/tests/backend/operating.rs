@@ -46,7 +46,7 @@ both! {
         assert_eq!((&kitchen["configuration"], &kitchen["configuration_wanted"]), (&json!(2), &json!(2)));
     }
 
-    async fn configuration_update_with_old_etag_is_rejected(site: Site) {
+    async fn configuration_update_with_stale_etag_is_rejected(site: Site) {
         let url = format!("{}/v1/configuration", site.first.url);
         let put = |etag: &'static str| {
             let request = Dialer::plain().http().build().expect("the client can be built")

@@ -82,7 +82,7 @@ both! {
         assert_eq!(status, StatusCode::NOT_FOUND);
     }
 
-    async fn order_is_rejected_with_earliest_time_if_all_kitchens_are_late(site: Site) {
+    async fn rejection_for_lateness_reports_earliest_delivery_time(site: Site) {
         let mut line = site.first.register("k1").await;
         line.kitchen.report.quotes.values_mut().for_each(|quote| quote.p95_ms = 9_000_000);
         line.turn(0).await;

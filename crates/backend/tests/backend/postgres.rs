@@ -10,7 +10,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{LazyLock, Mutex};
 use std::time::{Duration, Instant};
 
-/// The shell's script; `$1` is the directory of the PostgreSQL programs. fsync is off, because these tests don't cover power cuts.
+/// Shell script that runs the server; `$1` is the directory of the PostgreSQL programs. fsync is off, because these tests don't cover
+/// power cuts.
 const SCRIPT: &str = r#"
     set -e
     dir=$(mktemp -d /tmp/brigade-pg-XXXXXX)

@@ -34,7 +34,7 @@ fn inputs() -> Vec<(String, Input)> {
     inputs
 }
 
-/// Returns a standing for each combination of state, kitchen and requested cancellation that can occur.
+/// Returns a `Standing` for every reachable combination of state, kitchen and cancellation flag.
 fn standings() -> Vec<Standing> {
     let of = |state: State, kitchen: Option<&str>, cancel_requested| Standing {
         state,
@@ -93,7 +93,7 @@ fn closed_order_changes_only_from_ready_to_collected() {
 }
 
 #[test]
-fn started_order_stays_assigned_to_kitchen_unless_returned_or_failed() {
+fn started_order_keeps_its_kitchen_unless_returned_or_failed() {
     let started = |s: &Standing| matches!(s.state, State::Starting | State::InProgress);
     for standing in standings().into_iter().filter(started) {
         for (name, input) in inputs() {

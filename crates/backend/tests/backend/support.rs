@@ -188,7 +188,7 @@ impl Line {
         answer
     }
 
-    /// Sends a request without passing the answer to the kitchen.
+    /// Sends a request without passing the response to the kitchen.
     pub async fn send(&self, request: &ExchangeRequest, wait_ms: u64) -> ExchangeAnswer {
         let (status, body) = self.try_send(&self.kitchen.id, &serde_json::to_value(request).unwrap(), wait_ms).await;
         assert_eq!(status, StatusCode::OK, "{body}");

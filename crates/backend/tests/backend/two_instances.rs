@@ -63,7 +63,7 @@ async fn concurrent_cancel_and_start_give_consistent_status() {
     eprintln!("{started} of {} orders had been started before they were cancelled", orders.len());
 }
 
-/// Simulates a kitchen that processes orders and switches between the instances. It sometimes loses an answer, returns an order, or stays
+/// Simulates a kitchen that processes orders and switches between the instances. It sometimes loses a response, returns an order, or stays
 /// silent until its order has moved.
 async fn simulate_kitchen(
     mut line: Line,
@@ -78,7 +78,7 @@ async fn simulate_kitchen(
         line.url.clone_from(&urls[(turn >> 33) % 2]);
         let accepted = line.kitchen.held.iter().find(|(_, mine)| mine.progress == Progress::Accepted);
         match ((turn >> 40) % 10, accepted.map(|(order, _)| order.clone())) {
-            // The answer is lost, and the next request repeats this one.
+            // The response is lost, and the next request repeats this one.
             (0, _) => drop(line.send(&line.kitchen.request(), 0).await),
             (1 | 2, Some(order)) => line.kitchen.report_progress(&order, Progress::Returned),
             (3, Some(order)) => wait_until_moved(&line, &client, &order).await,
@@ -107,7 +107,7 @@ async fn wait_until_moved(line: &Line, client: &str, order: &Id) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn order_is_started_by_exactly_one_kitchen() {
     let Some(mut site) = site().await else { return };
-    // With a lease of 0.3 s and a margin of 0.1 s, orders move constantly. The kitchens' clocks stand still, so the kitchens never consider
+    // With a lease of 0.3 s and a margin of 0.1 s, orders move constantly. The kitchens' clocks are frozen, so the kitchens never consider
     // their leases expired. Only the STARTING rule then keeps two kitchens from starting the same order, which is the harder case.
     (site.options.lease_ms, site.options.margin_ms, site.options.unreachable_ms) = (300, 100, 150);
     let [one, two] = [site.another().await, site.another().await];

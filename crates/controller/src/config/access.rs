@@ -1,4 +1,4 @@
-//! Settings for access to this node's API.
+//! Access control settings for this node's API.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use brigade_kitchen::TokenHash;
 /// Minimum length of the configured admin token, in characters: 128 bits as hexadecimal digits.
 const TOKEN_LENGTH_MIN: usize = 32;
 
-/// Settings for access to the API. They must be the same on every node.
+/// API access control settings. They must be the same on every node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct AccessConfig {
@@ -23,7 +23,7 @@ pub struct AccessConfig {
     pub admin_token_file: Option<PathBuf>,
     /// Maximum number of requests per second for each token.
     pub requests_per_s: u64,
-    /// Maximum number of requests per minute without a valid token, for each client address.
+    /// Maximum failed authentications per minute from one client address.
     pub failures_per_min: u64,
 }
 
@@ -40,7 +40,7 @@ impl AccessConfig {
         Self { mode: Mode::Open, ..Self::default() }
     }
 
-    /// Returns a configuration that requires tokens, with the admin token in this file.
+    /// Returns a configuration that requires tokens and reads the admin token from `admin_token_file`.
     pub fn closed(admin_token_file: PathBuf) -> Self {
         Self { admin_token_file: Some(admin_token_file), ..Self::default() }
     }
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn admin_token_must_be_long_and_is_not_in_debug_output() {
+    fn admin_token_is_validated_and_redacted() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("token");
         let config = AccessConfig::closed(path.clone());

@@ -29,7 +29,7 @@ pub struct BackendConfig {
     /// URLs of the backend's instances (`http://host:port`), tried in turn. Pull mode needs at least one.
     #[serde(default)]
     pub urls: Vec<String>,
-    /// Token with which the kitchen authenticates to the backend.
+    /// Bearer token for authenticating to the backend.
     #[serde(default)]
     pub token: Option<String>,
     /// File that contains the token. Use either this or `token`.
@@ -39,15 +39,15 @@ pub struct BackendConfig {
     /// system's trust store is used.
     #[serde(default)]
     pub ca: Option<PathBuf>,
-    /// Maximum time that the backend may keep a request for orders open, in milliseconds: 100 to 30,000.
+    /// Long-poll timeout when requesting orders from the backend, in milliseconds: 100 to 30,000.
     #[serde(default = "wait_ms")]
     pub wait_ms: Millis,
     /// Safety margin at the end of the assignment lease, in milliseconds. During this time, the kitchen starts no
     /// backend orders.
     #[serde(default = "lease_margin_ms")]
     pub lease_margin_ms: Millis,
-    /// Whether the backend may change recipes and settings. Default: true in pull mode, in which this file specifies the
-    /// backend, and false in poll mode, in which any client with a token for the role `backend` can act as the backend.
+    /// Whether the backend may change recipes and settings. Defaults to true in pull mode, where the configuration names the
+    /// backend. Defaults to false in poll mode, where any client with a `backend` token can act as the backend.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accept_configuration: Option<bool>,
 }
@@ -68,12 +68,12 @@ fn lease_margin_ms() -> Millis {
 }
 
 impl BackendConfig {
-    /// Returns the settings for a kitchen that connects to these instances, with the default timing.
+    /// Returns pull-mode settings for the backend at `urls`, with default timing.
     pub fn pull(urls: Vec<String>, token: String) -> Self {
         Self { mode: Mode::Pull, urls, token: Some(token), ..Self::poll() }
     }
 
-    /// Returns the settings for a kitchen that the backend connects to, with the default timing.
+    /// Returns poll-mode settings with default timing.
     pub fn poll() -> Self {
         let (wait_ms, lease_margin_ms) = (wait_ms(), lease_margin_ms());
         Self {
@@ -99,7 +99,7 @@ impl BackendConfig {
         }
     }
 
-    /// Returns the limits on the changes that the backend may make.
+    /// Returns the restrictions on changes made by the backend.
     pub fn change_limits(&self) -> ChangeLimits {
         let accept_configuration = self.accept_configuration.unwrap_or(self.mode == Mode::Pull);
         ChangeLimits { margin_ms: self.lease_margin_ms, accept_configuration }

@@ -32,7 +32,7 @@ impl BrokerUser {
         (self.name.clone(), self.read_password().unwrap_or_default())
     }
 
-    /// Returns the error in these settings, if there is one.
+    /// Validates the settings and returns the error, if any.
     pub(super) fn fault(&self) -> Option<String> {
         match self.read_password() {
             Ok(password) if PLACEHOLDERS.contains(&password.as_str()) => Some(
@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn password_can_be_given_directly_or_in_file() {
+    fn password_can_be_inline_or_read_from_file() {
         let user = |text: &str| toml::from_str::<BrokerUser>(text).unwrap();
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("password");

@@ -195,7 +195,7 @@ fn is_host(host: &str) -> bool {
     !host.is_empty() && host.chars().all(|c| c.is_alphanumeric() || "-._:[]%".contains(c))
 }
 
-/// Returns notes on settings that an attacker on the network could exploit. They are also logged at each start.
+/// Returns warnings about settings that a network attacker could exploit. They are also logged at startup.
 pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
     let beyond_loopback = |address: Option<SocketAddr>| address.is_some_and(|a| !a.ip().is_loopback());
     let (peer, api) = config.listen_addresses().ok().unzip();

@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use brigade_broker::Access;
 
-/// Files with the users of the embedded broker and their permissions, in mosquitto's format.
+/// Password and ACL files for the embedded broker, in mosquitto's format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EmbeddedAccess {
     /// Users and password hashes: `brigade.passwd`, as created by `brigade ctl devices enrol`.
     pub password_file: PathBuf,
-    /// Permissions: `brigade.acl` from the same command.
+    /// Permissions: `brigade.acl`, as created by `brigade ctl devices enrol`.
     pub acl_file: PathBuf,
 }
 
@@ -24,7 +24,7 @@ impl EmbeddedAccess {
     }
 }
 
-/// Returns the error in the embedded broker's access settings, if there is one.
+/// Validates the embedded broker's access settings and returns the error, if any.
 pub(super) fn fault(broker: Option<SocketAddr>, access: Option<&EmbeddedAccess>) -> Option<String> {
     match (broker, access) {
         (Some(address), None) if !address.ip().is_loopback() => Some(format!(
@@ -48,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn broker_without_access_control_on_non_loopback_address_is_rejected() {
+    fn broker_without_access_control_must_listen_on_loopback() {
         for address in ["127.0.0.1:1883", "[::1]:1883"] {
             assert_eq!(fault(at(address), None), None, "{address}");
         }

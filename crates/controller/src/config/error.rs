@@ -22,9 +22,9 @@ pub enum Error {
     )]
     Syntax {
         path: PathBuf,
-        /// Line, counted from 1.
+        /// Line number, starting at 1.
         line: usize,
-        /// Column, counted from 1.
+        /// Column number, starting at 1.
         column: usize,
         /// The parser's message.
         why: String,
@@ -34,7 +34,7 @@ pub enum Error {
     Form {
         /// File or environment variable.
         place: String,
-        /// The key, and how to correct it.
+        /// Message that names the key and suggests a fix.
         why: String,
     },
     /// Two nodes share an ID.
@@ -76,7 +76,7 @@ pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
     Error::Syntax { path: path.to_owned(), line, column, why }
 }
 
-/// Converts an error about a key that is unknown or missing, or whose value has the wrong type.
+/// Converts a deserialization error: an unknown key, a missing key or a type mismatch.
 pub fn form(path: &Path, error: &figment::Error) -> Error {
     let keys = &error.path;
     let within = |last: &str| match keys.last() {

@@ -1,4 +1,4 @@
-//! Functions with which the request handlers read and write, and the headers of their responses.
+//! Read and write helpers for request handlers. They also set the consistency headers on responses.
 //!
 //! A read waits for the read barrier unless the caller accepts stale data. A write returns after this replica has applied it. The header
 //! `brigade-index` contains the log index of the state in the response. A client that then reads the events after that index misses none.
@@ -24,7 +24,7 @@ pub const STALENESS_HEADER: HeaderName = HeaderName::from_static("brigade-stalen
 
 /// Maximum time that a request waits for a leader during an election.
 pub const LEADER_WAIT: Duration = Duration::from_millis(1_000);
-/// Maximum pause between two checks for a leader.
+/// Maximum delay between retries while waiting for a leader.
 pub const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 /// A response, with the log index of the state that it reflects.
@@ -48,7 +48,7 @@ pub enum Staleness {
 }
 
 impl<T> Answer<T> {
-    /// Converts the body and keeps everything else.
+    /// Applies `map` to the body, leaving the other fields unchanged.
     pub fn map<U>(self, map: impl FnOnce(T) -> U) -> Answer<U> {
         Answer { body: map(self.body), index: self.index, staleness: self.staleness, status: self.status }
     }

@@ -22,11 +22,10 @@ use super::views::words::AuditOutcomeWord;
 
 /// Maximum number of records per page.
 const PAGE_MAX: usize = 500;
-/// Maximum number of records that one request reads, whether they match or not.
+/// Maximum number of records scanned per request, whether they match or not.
 const SCANNED_MAX: usize = 10_000;
-/// A search by time finds all matching records if the replicas' clocks differ by at most this time, in milliseconds. Records are sorted by log index,
-/// not by time.
-const CLOCK_DIFFERENCE_MS_MAX: u64 = 600_000;
+/// Maximum clock skew between replicas that a search by time tolerates, in milliseconds. Records are sorted by log index, not by time.
+const CLOCK_SKEW_MS_MAX: u64 = 600_000;
 
 /// Query parameters, such as `?actor=ann&object=devices/oven1&from=2026-07-01&limit=50`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
@@ -87,11 +86,11 @@ impl Wanted {
 
     /// Returns true if no earlier record can match.
     fn ends_at(&self, record: &AuditRecord) -> bool {
-        record.wall.saturating_add(CLOCK_DIFFERENCE_MS_MAX) < self.from
+        record.wall.saturating_add(CLOCK_SKEW_MS_MAX) < self.from
     }
 }
 
-/// `GET /v1/audit`: lists the requests that changed something or tried to, newest first.
+/// `GET /v1/audit`: lists successful and attempted changes, newest first.
 ///
 /// The last million records are kept. A page can be short or empty even if more records follow. Continue until `next` is null.
 #[utoipa::path(

@@ -1,4 +1,4 @@
-//! The exchange with the main backend in poll mode: the backend reads the kitchen's report with GET and sends its answer with PUT. The leader handles
+//! Serves the backend exchange in poll mode. The main backend reads the kitchen's report with GET and sends its response with PUT. The leader handles
 //! both requests, and other replicas forward them to it. The documents and their processing are the same as in pull mode.
 
 use std::time::Duration;
@@ -22,7 +22,7 @@ use super::requester::Requester;
 /// Path of the exchange. Unlike other reads, its GET requests are forwarded to the leader.
 pub const PATH: &str = "/v1/backend/exchange";
 
-/// Maximum waiting time, in milliseconds. It must be shorter than the timeout for forwarded requests.
+/// Maximum long-poll duration, in milliseconds. It must be shorter than the timeout for forwarded requests.
 const WAIT_MS_MAX: u64 = 6_000;
 
 impl From<AnswerError> for Problem {
@@ -34,7 +34,7 @@ impl From<AnswerError> for Problem {
     }
 }
 
-/// Returns the limits on the changes that the backend may make, or the problem `not-polled` if the kitchen is not in poll mode.
+/// Returns the restrictions on changes made by the backend, or the problem `not-polled` if the kitchen is not in poll mode.
 fn change_limits(api: &Api) -> Result<ChangeLimits, Problem> {
     let refusal = || {
         Problem::new(Kind::NotPolled, "set `mode = \"poll\"` under [backend] in the configuration files of all nodes")
@@ -47,7 +47,7 @@ fn change_limits(api: &Api) -> Result<ChangeLimits, Problem> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct Wait {
-    /// Maximum time to wait for a new outcome if there is none, in milliseconds. Values above 6000 are treated as 6000.
+    /// How long to wait if no outcomes are pending, in milliseconds. Values above 6000 are treated as 6000.
     #[serde(default)]
     wait_ms: u64,
 }
@@ -86,7 +86,7 @@ pub async fn ask(State(api): State<Api>, Query(wait): Query<Wait>) -> Result<axu
     Ok(axum::Json(asked))
 }
 
-/// `PUT /v1/backend/exchange`: receives the main backend's answer, in poll mode.
+/// `PUT /v1/backend/exchange`: receives the main backend's response, in poll mode.
 #[utoipa::path(
     put,
     path = "/v1/backend/exchange",

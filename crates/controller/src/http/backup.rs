@@ -1,4 +1,4 @@
-//! Sends a backup of the whole kitchen as a file. The file is generated while it is being sent, so it takes up neither memory nor disk space.
+//! Sends a backup of the whole kitchen as a file. The file is streamed as it is generated, so it takes up neither memory nor disk space.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -15,16 +15,16 @@ use brigade_replica::RaftNode;
 use super::Api;
 use super::problems::{Kind, Problem};
 
-/// Maximum number of chunks waiting for a slow client.
+/// Maximum number of chunks buffered for a slow client.
 const WAITING_MAX: usize = 4;
 
-/// Maximum number of simultaneous backups per replica. Each keeps a snapshot of the database open.
+/// Maximum number of concurrent backups per replica. Each keeps a snapshot of the database open.
 pub const BACKUPS_MAX: usize = 1;
 
 /// `GET /v1/cluster/backup`: returns a backup of the whole kitchen, as a file.
 ///
-/// The backup contains the state that this replica has applied. Check the file with `brigade ctl verify`. This request also works without a majority
-/// of the replicas. Each replica can create only one backup at a time.
+/// The backup contains the state that this replica has applied. Check the file with `brigade ctl verify`. This request also works without a quorum.
+/// Each replica can create only one backup at a time.
 #[utoipa::path(
     get,
     path = "/v1/cluster/backup",

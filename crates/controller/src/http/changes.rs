@@ -9,7 +9,7 @@ const LENGTH_MAX: usize = 500;
 /// Maximum length of a value, in characters.
 const VALUE_LENGTH_MAX: usize = 80;
 
-/// Describes the fields whose values differ, except for the fields in `except`. Returns an empty text if nothing
+/// Describes the fields whose values differ, except for the fields in `except`. Returns an empty string if nothing
 /// differs.
 pub fn changes<T: Serialize>(before: &T, after: &T, except: &[&str]) -> String {
     let (before, after) = (fields(before), fields(after));
@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn long_changes_are_shortened() {
+    fn long_changes_are_truncated() {
         let after = json!({ "a": "x".repeat(1_000), "b": 1 });
         let text = changes(&json!({ "a": 1, "b": 2 }), &after, &[]);
         assert!(text.starts_with("a: 1 → \"xxx") && text.ends_with("…; b: 2 → 1"), "{text}");

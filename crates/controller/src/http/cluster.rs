@@ -1,4 +1,4 @@
-//! Shows the controller cluster, adds, removes and replaces replicas, and transfers leadership.
+//! Handlers for cluster status, membership changes and leadership transfer.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ use super::views::cluster::{BrokerView, ClusterView, LogView, MemberView, Tenure
 
 /// `GET /v1/cluster`: returns the state of the controller cluster, as seen by the replica that serves the request.
 ///
-/// This request also works without a majority of the replicas.
+/// This request also works without a quorum.
 #[utoipa::path(
     get,
     path = "/v1/cluster",
@@ -104,7 +104,7 @@ fn tenure(api: &Api) -> TenureView {
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "to": 2, "actor": "ann", "reason": "an update" })))]
 pub struct TransferBody {
-    /// Node number of the new leader, which must be a voter. Default: the voter with the most complete log.
+    /// Node ID of the new leader, which must be a voter. Default: the voter with the most complete log.
     #[serde(default)]
     #[schema(value_type = Option<u64>)]
     to: Option<NodeId>,
@@ -153,8 +153,8 @@ pub async fn transfer(
 /// Maximum length of a refusal in the audit log, in characters.
 const REFUSAL_LENGTH_MAX: usize = 500;
 
-/// Maximum time that one request waits for a new replica to catch up. The client then repeats the request. This time must be shorter than a
-/// follower's timeout for forwarded requests.
+/// Maximum time that one request waits for a new replica to catch up. The client then retries. Must be shorter than a follower's timeout for
+/// forwarded requests.
 const JOIN_WAIT: Duration = Duration::from_secs(5);
 
 /// A replica to add to the cluster.
@@ -162,7 +162,7 @@ const JOIN_WAIT: Duration = Duration::from_secs(5);
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "node": 4, "peer": "10.0.0.14:7300", "api": "10.0.0.14:7400" })))]
 pub struct JoinBody {
-    /// Node number of the new replica. It must never have been used before.
+    /// Node ID of the new replica. It must never have been used before.
     #[schema(value_type = u64)]
     node: NodeId,
     /// Address at which other replicas reach the new replica: `host:port`.
@@ -173,7 +173,7 @@ pub struct JoinBody {
 
 /// `POST /v1/cluster/join`: adds a new replica.
 ///
-/// The replica first copies the log as a learner and then becomes a voter. Repeat the request until it returns 200.
+/// The replica first copies the log as a learner and then becomes a voter. Retry until it returns 200.
 #[utoipa::path(
     post,
     path = "/v1/cluster/join",
@@ -190,7 +190,7 @@ pub async fn join(
 ) -> Result<Answer<ClusterView>, Problem> {
     let JoinBody { node, peer, api: address } = body;
     let (asked, act) = (requester.context_from_headers()?, Act::Join { node, peer: peer.clone() });
-    // The client repeats the request until the replica has caught up. One audit record is enough.
+    // The client retries until the replica has caught up. One audit record is enough.
     if !api.node().is_member(node) {
         api.note(&asked, act.clone(), None).await?;
     }
@@ -217,14 +217,14 @@ async fn changed(
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "node": 2 })))]
 pub struct LeaveBody {
-    /// Node number of the replica.
+    /// Node ID of the replica.
     #[schema(value_type = u64)]
     node: NodeId,
 }
 
 /// `POST /v1/cluster/leave`: removes a replica from the cluster.
 ///
-/// It is safe to repeat the request.
+/// The request is idempotent.
 #[utoipa::path(
     post,
     path = "/v1/cluster/leave",
@@ -245,15 +245,15 @@ pub async fn leave(
     changed(api, &asked, act, left).await
 }
 
-/// A replica to replace, and the new one.
+/// A request to replace one replica with another.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "node": 2, "with": 4, "peer": "10.0.0.12:7300", "api": "10.0.0.12:7400" })))]
 pub struct ReplaceBody {
-    /// Node number of the replica to remove.
+    /// Node ID of the replica to remove.
     #[schema(value_type = u64)]
     node: NodeId,
-    /// Node number of the new replica. It must never have been used before.
+    /// Node ID of the new replica. It must never have been used before.
     #[schema(value_type = u64)]
     with: NodeId,
     /// Address at which other replicas reach the new replica: `host:port`.
@@ -264,8 +264,7 @@ pub struct ReplaceBody {
 
 /// `POST /v1/cluster/replace`: replaces a replica with a new one.
 ///
-/// The new replica first copies the log as a learner. Then a single change makes it a voter and removes the old one. Repeat the request
-/// until it returns 200.
+/// The new replica first copies the log as a learner. Then a single change makes it a voter and removes the old one. Retry until it returns 200.
 #[utoipa::path(
     post,
     path = "/v1/cluster/replace",
@@ -296,7 +295,7 @@ pub async fn replace(
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "node": 2, "on": true, "actor": "ann", "reason": "a new disk" })))]
 pub struct MaintenanceBody {
-    /// Node number of the replica.
+    /// Node ID of the replica.
     #[schema(value_type = u64)]
     node: NodeId,
     /// True to start maintenance, false to end it.
@@ -314,7 +313,7 @@ pub struct MaintenanceBody {
 /// `POST /v1/cluster/maintenance`: starts or ends maintenance of a replica.
 ///
 /// A replica in maintenance hands over leadership and can't be in charge of the devices. It still votes and stores the log. A restart does not end
-/// maintenance. It is safe to repeat the request.
+/// maintenance. The request is idempotent.
 #[utoipa::path(
     post,
     path = "/v1/cluster/maintenance",
@@ -331,8 +330,7 @@ pub async fn maintenance(
 ) -> Result<Answer<ClusterView>, Problem> {
     let MaintenanceBody { node, on, actor, reason } = body;
     let said = Word { actor, reason };
-    // This is recorded as a leadership transfer, because replicas of all versions can read such a record. The field `change` says that it is about
-    // maintenance.
+    // This is recorded as a leadership transfer, because replicas of all versions can read such a record. The `change` field marks it as maintenance.
     let change = format!("maintenance of node {node} {}", if on { "begins" } else { "ends" });
     let (asked, act) = (AuditContext { change, ..requester.audit_context(&said)? }, Act::Transfer { to: None });
     api.note(&asked, act.clone(), None).await?;

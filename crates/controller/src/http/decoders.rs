@@ -1,5 +1,5 @@
-//! Tests the decoders of bodies and queries with random and mutated input. Decoding must either succeed or return the right kind of problem.
-//! tests/decoders/ lists the requirements for all decoders, and tests/http/fuzz.rs sends complete requests.
+//! Tests the body and query decoders with random and mutated input. Decoding must either succeed or return the right kind of problem. tests/decoders/
+//! lists the requirements for all decoders, and tests/http/fuzz.rs sends complete requests.
 
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue, Uri};
@@ -65,7 +65,7 @@ fn json() -> HeaderMap {
     HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))])
 }
 
-/// Checks that decoding succeeded or returned one of these problems.
+/// Checks that decoding succeeded or returned one of the problems in `kinds`.
 fn check_result<T>(result: Result<T, Fault>, kinds: &[Kind]) -> TestCaseResult {
     if let Err(problem) = result.map_err(Problem::from) {
         prop_assert!(kinds.contains(&problem.kind()), "{problem:?}");
@@ -86,7 +86,7 @@ proptest! {
     #![proptest_config(cases(1_500))]
 
     #[test]
-    fn decoding_mutated_body_never_panics_or_returns_unexpected_problem(bytes in mutated(bodies())) {
+    fn mutated_body_decodes_or_fails_cleanly(bytes in mutated(bodies())) {
         body::<NewOrderBody>(&bytes)?;
         body::<Word>(&bytes)?;
         body::<ZoneBody>(&bytes)?;
@@ -108,7 +108,7 @@ proptest! {
     }
 
     #[test]
-    fn decoding_random_query_never_panics_or_returns_unexpected_problem(
+    fn random_query_decodes_or_fails_cleanly(
         text in "((limit|cursor|status|order|consistency|open|kind|state|after|wait)=[a-z0-9%+-]{0,24}&?){0,4}|[!-~]{0,60}",
     ) {
         if let Ok(uri) = format!("/v1/x?{text}").parse::<Uri>() {

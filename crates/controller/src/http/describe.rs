@@ -65,7 +65,7 @@ pub fn text(mut description: utoipa::openapi::OpenApi) -> Bytes {
     text.into()
 }
 
-/// Returns the problems that every route of this shape can return.
+/// Returns the problems that are common to all routes of this shape.
 fn problems(shape: &Shape) -> Vec<Kind> {
     let mut kinds = Vec::new();
     if !shape.is_open {
@@ -84,12 +84,12 @@ fn problems(shape: &Shape) -> Vec<Kind> {
         kinds.extend([Kind::NoQuorum, Kind::Stopping]);
     }
     if shape.is_read {
-        // Streams and polls have their own time limits.
+        // Streams and polls have their own timeouts.
         kinds.extend((shape.path != super::events::PATH).then_some(Kind::TimeLimit));
     } else {
-        // Every write creates an audit record, whose texts have a maximum length.
+        // Every write creates an audit record, whose text fields have length limits.
         kinds.push(Kind::Invalid);
-        // Every write has a size limit for its body and an origin check, and its outcome can remain unknown.
+        // Every write is subject to the body size limit and the origin check, and may end with an unknown outcome.
         kinds.extend([Kind::MalformedJson, Kind::TooLarge, Kind::ForeignOrigin]);
         kinds.extend([Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping, Kind::TimeLimit]);
     }

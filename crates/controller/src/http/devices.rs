@@ -1,4 +1,4 @@
-//! Lists devices and carries out operators' instructions for them.
+//! Handlers for listing devices and for operator actions on them.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -74,7 +74,7 @@ pub async fn show(
     read.await?.or(|| Refusal::UnknownDevice { device: id.clone() }.into())
 }
 
-/// Generates one route for each instruction that operators can give for a device.
+/// Generates one route per operator action.
 macro_rules! directives {
     ($($(#[$doc:meta])* $name:ident = $path:literal $operation:literal $directive:ident;)*) => { $(
         $(#[$doc])*
@@ -118,7 +118,7 @@ directives! {
     retire = "/v1/devices/{id}/retire" "retire_device" Retire;
     /// `POST /v1/devices/{id}/heat-off`: switches off an oven.
     ///
-    /// The pizzas in it are discarded and made again.
+    /// The pizzas in it are discarded and remade.
     heat_off = "/v1/devices/{id}/heat-off" "switch_heat_off" HeatOff;
 }
 

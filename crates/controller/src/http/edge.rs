@@ -1,8 +1,7 @@
-//! The outermost layer for all requests. It sets a time limit and adds headers with the node numbers of the leader and of the replica that served the
-//! request.
+//! Outermost middleware. Enforces the request timeout and adds headers that identify the leader and the serving replica.
 //!
-//! It then calls the next steps in turn: the origin check for web pages (`origin`), authentication (`access`), and forwarding (`forward`).
-//! They share one router layer, because each additional layer would clone all layers below it for every request.
+//! The remaining steps run in order: the origin check for web pages (`origin`), authentication (`access`), and forwarding (`forward`). They share one
+//! router layer, because each additional layer would clone all layers below it for every request.
 
 use std::time::Duration;
 
@@ -17,16 +16,16 @@ use super::answer::INDEX_HEADER;
 use super::origin;
 use super::problems::{Kind, Problem};
 
-/// Header with the node number of the replica that served the request.
+/// Header with the node ID of the replica that served the request.
 pub const NODE_HEADER: HeaderName = HeaderName::from_static("brigade-node");
-/// Header with the node number of the leader, or `none` if this replica does not know who the leader is.
+/// Header with the node ID of the leader, or `none` if the leader is unknown.
 pub const LEADER_HEADER: HeaderName = HeaderName::from_static("brigade-leader");
 
-/// Time limit for a request. It must be longer than the time to forward a request to the leader and commit its entry. Streams and long polls have
-/// their own limits.
-const REQUEST_LIMIT: Duration = Duration::from_secs(15);
+/// Request timeout. It must be longer than the time to forward a request to the leader and commit its entry. Streams and long polls have their own
+/// limits.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Handles a request within the time limit, and adds the headers to the response.
+/// Runs a request with a timeout and adds the `brigade-*` headers to the response.
 pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Response {
     let begun = Instant::now();
     let method = request.method().clone();
@@ -37,7 +36,7 @@ pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Respo
         origin::check_origin(&api, request, next).await
     } else {
         let answer = origin::check_origin(&api, request, next);
-        timeout(REQUEST_LIMIT, answer).await.unwrap_or_else(|_| too_slow(&method).into_response())
+        timeout(REQUEST_TIMEOUT, answer).await.unwrap_or_else(|_| too_slow(&method).into_response())
     };
     label(&api, index, &mut response);
     count(&method, route, &response, begun);

@@ -1,9 +1,9 @@
 //! Delivers the kitchen's events as server-sent events or by long polling. Clients can start at any log index that is still stored, on any
 //! replica.
 //!
-//! Events are always read from the ring buffer in the database. Callers that are nearly up to date share one read (`recent`). Each of the others
-//! reads the buffer itself. The applied index is only a wake-up signal. This way, no event is lost or repeated when a caller catches up, and a
-//! replica that has been restored from a snapshot notices the gap.
+//! Events are always read from the ring buffer in the database. Callers that are nearly up to date share one read (`recent`). Callers that are
+//! further behind read the buffer directly. The applied index is only a wake-up signal. This way, no event is lost or repeated when a caller catches
+//! up, and a replica that has been restored from a snapshot notices the gap.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -31,7 +31,7 @@ use super::recent::Line;
 use super::views::event::{EventMessage, EventPage};
 use super::{Api, STREAMS_MAX};
 
-/// Path of the events. Streams and polls have their own time limits.
+/// Path of the events endpoint. Streams and polls have their own timeouts.
 pub const PATH: &str = "/v1/events";
 
 /// Number of entries per page of a stream, and the default limit for a poll. `POLL_MAX` is the maximum limit for a poll.
@@ -51,7 +51,7 @@ pub struct EventsQuery {
     /// Return only events after this log index. Default: only new events.
     #[serde(default)]
     after: Option<u64>,
-    /// Use long polling, and wait for events for up to this many seconds.
+    /// Long-poll timeout, in seconds. If set, the request is a poll instead of a stream.
     #[serde(default)]
     #[param(maximum = 60)]
     wait: Option<u64>,
@@ -215,7 +215,7 @@ impl Tail {
         Ok(())
     }
 
-    /// Pauses between two deliveries. The more streams are open, the longer the pause. Returns early if the process is stopping.
+    /// Throttles deliveries. The more streams are open, the longer the pause. Returns early if the process is stopping.
     async fn pause(&self) {
         let followers = STREAMS_MAX - self.api.0.streams.available_permits();
         let pause = Duration::from_secs(1) * followers as u32 / DELIVERIES_PER_S;

@@ -1,7 +1,7 @@
 //! Forwards writes to the leader, so that clients can send them to any replica.
 //!
-//! The body is read once, with a size limit, so that the request can be sent again during an election. This happens only if the request has certainly
-//! not been applied. Otherwise, its outcome is unknown, and the client must retry the request with the same key.
+//! The body is read once, with a size limit, so that the request can be retried during an election. A request is retried only if it is known not to
+//! have been applied. Otherwise, its outcome is unknown, and the client must retry the request with the same key.
 
 use std::time::Duration;
 
@@ -35,26 +35,25 @@ pub const LARGE_BODIES_MAX: usize = 32;
 /// Maximum time that a large body waits for a permit.
 const LARGE_BODY_WAIT: Duration = Duration::from_secs(5);
 
-/// Maximum size of the part of an oversized body that the server reads and discards, and maximum time for doing so. If the server stopped reading
-/// immediately, the client might not see the response.
+/// Size and time limits for draining an oversized body. If the server stopped reading immediately, the client might not see the response.
 const DRAIN_BYTES_MAX: usize = 32 << 20;
-const DRAIN_LIMIT: Duration = Duration::from_secs(2);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Header with the node number of the replica that forwarded the request. A request with this header is not forwarded again.
+/// Header with the node ID of the replica that forwarded the request. A request with this header is not forwarded again.
 const FORWARDED_HEADER: HeaderName = HeaderName::from_static("brigade-forwarded-by");
 
-/// Time limit for a forwarded request. It must be longer than the time after which the outcome of a proposal is considered unknown.
-const FORWARD_LIMIT: Duration = Duration::from_secs(8);
+/// Timeout for a forwarded request. Must exceed the proposal timeout.
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Builds the HTTP client for forwarding. It closes idle connections before the other replica does.
 pub fn client(dialer: &Dialer) -> reqwest::Client {
     let builder = dialer.http().redirect(reqwest::redirect::Policy::none());
-    let builder = builder.connect_timeout(Duration::from_millis(500)).timeout(FORWARD_LIMIT);
+    let builder = builder.connect_timeout(Duration::from_millis(500)).timeout(FORWARD_TIMEOUT);
     builder.pool_idle_timeout(Duration::from_secs(5)).build().expect("the options of the HTTP client are valid")
 }
 
-/// Handles reads on this replica and writes on the leader. Reads of the backend exchange also go to the leader, because the backend's answer depends
-/// on what it has read.
+/// Handles reads on this replica and writes on the leader. Reads of the backend exchange also go to the leader, because the backend's response
+/// depends on what it has read.
 pub async fn to_leader(api: &Api, request: Request, next: Next) -> Response {
     let for_leader = request.uri().path() == super::backend::PATH;
     if request.method().is_safe() && !for_leader {
@@ -82,7 +81,7 @@ async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Prob
     }
 }
 
-/// Tries to handle the request once. `Kind::NoLeader` means that nothing was written, so the request can be repeated.
+/// Tries to handle the request once. `Kind::NoLeader` means that nothing was written, so the request is safe to retry.
 async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<Response, Problem> {
     if api.node().is_leading() {
         let request = Request::from_parts(parts.clone(), Body::from(body.clone()));
@@ -153,7 +152,7 @@ async fn read_body(
             chunk.map_err(|e| Problem::new(Kind::MalformedJson, format!("the request body is incomplete: {e}")))?;
         // The declared length is checked too, so that an oversized body is refused before it waits for a permit.
         if declared.max(bytes.len() + chunk.len()) > BODY_BYTES_MAX {
-            drop(timeout(DRAIN_LIMIT, drain(chunks)).await);
+            drop(timeout(DRAIN_TIMEOUT, drain(chunks)).await);
             let detail = format!("the body is larger than {BODY_BYTES_MAX} bytes: send a smaller one");
             return Err(Problem::new(Kind::TooLarge, detail).with("bytes_max", BODY_BYTES_MAX));
         }
@@ -165,7 +164,7 @@ async fn read_body(
     Ok((bytes.into(), permit))
 }
 
-/// Waits for a permit for a large body. Gives up well before the request's own time limit, so that the client still learns that nothing was written.
+/// Waits for a permit for a large body. Gives up well before the request times out, so that the client still learns that nothing was written.
 async fn acquire_large_body_permit(api: &Api) -> Result<OwnedSemaphorePermit, Problem> {
     let permit = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_owned()).await;
     let full = || {

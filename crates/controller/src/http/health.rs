@@ -1,4 +1,4 @@
-//! Liveness and readiness checks. Neither needs a majority of the replicas.
+//! Liveness and readiness checks. Neither needs a quorum.
 
 use axum::Json;
 use axum::extract::State;
@@ -10,16 +10,15 @@ use super::Api;
 use super::problems::{Kind, Problem};
 use super::views::cluster::ReadyView;
 
-/// A replica is ready only if at most this many committed entries have not been applied yet.
+/// Maximum apply lag, in committed entries, for a replica to count as ready.
 const BEHIND_MAX: u64 = 1_000;
 
-/// How long a follower stays ready without hearing from a leader, in milliseconds, in addition to the duration of an election. A follower therefore
-/// stays ready during a normal failover.
+/// Grace period on top of the election time, in milliseconds. It keeps a follower ready while the leader is silent during a normal failover.
 const SILENCE_MS: u64 = 1_000;
 
 /// `GET /livez`: checks whether this replica is running.
 ///
-/// Returns 503 if its process must be restarted.
+/// Returns 503 if the process must be restarted.
 #[utoipa::path(
     get,
     path = "/livez",
@@ -38,7 +37,7 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
 
 /// `GET /readyz`: checks whether this replica is ready for requests.
 ///
-/// Returns 503 with the reasons if it is not.
+/// If the replica is not ready, returns 503 and lists the reasons.
 #[utoipa::path(
     get,
     path = "/readyz",
@@ -79,7 +78,7 @@ async fn reasons(api: &Api) -> Vec<String> {
     reasons
 }
 
-/// Returns the reason if this replica can't know the current state, because it has no leader or no majority. Otherwise, returns None.
+/// Checks whether this replica's state may be stale because it has no leader or no quorum. If so, returns the reason.
 pub(super) async fn cut_off(api: &Api) -> Option<String> {
     let (node, status) = (api.node(), api.node().status());
     if status.leader.is_none() {

@@ -1,4 +1,4 @@
-//! Lists incidents, records people's decisions on them, and lists devices that have failed too often.
+//! Handlers for listing and resolving incidents, and for listing escalations.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -19,7 +19,7 @@ use super::views::incident::{DecisionBody, EscalationView, IncidentView};
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// True returns only incidents waiting for a decision, false only decided ones. Default: both.
+    /// If true, return only open incidents. If false, return only resolved ones. Default: both.
     #[serde(default)]
     open: Option<bool>,
     /// Whether the response must be up to date. Default: `linearizable`.
@@ -28,7 +28,7 @@ pub struct ListQuery {
     consistency: Consistency,
 }
 
-/// `GET /v1/incidents`: lists incidents, which are questions that people must answer.
+/// `GET /v1/incidents`: lists incidents, which need an operator's decision.
 #[utoipa::path(
     get,
     path = "/v1/incidents",
@@ -45,7 +45,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     Ok(read.await?.map(|items| Items { items }))
 }
 
-/// `POST /v1/incidents/{id}/decision`: records a person's decision on an incident.
+/// `POST /v1/incidents/{id}/decision`: resolves an incident with an operator's decision.
 #[utoipa::path(
     post,
     path = "/v1/incidents/{id}/decision",

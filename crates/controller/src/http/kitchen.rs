@@ -1,4 +1,4 @@
-//! Shows the kitchen's status, load and statistics, and drains, holds and resumes it.
+//! Handlers for kitchen status and statistics, and for draining, holding and resuming the kitchen.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -31,7 +31,7 @@ fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
     (KitchenView::of(&api.sources().cluster.kitchen, kitchen, now), Backlog::of(kitchen, now))
 }
 
-/// Adds the limit and the rate. They are computed after the lock on the kitchen is released, because the computation sorts all queued pizzas.
+/// Fills in `limit` and `rate`. They are computed after the lock on the kitchen is released, because the computation sorts all queued pizzas.
 fn with_limit((view, backlog): (KitchenView, Backlog)) -> KitchenView {
     KitchenView { limit: backlog.limit(), rate: backlog.rate(), ..view }
 }
@@ -122,7 +122,7 @@ pub async fn hold(
     set_held(&api, &requester, body, true).await
 }
 
-/// `POST /v1/kitchen/resume`: lets the devices in a zone, or in the whole kitchen, continue after a hold.
+/// `POST /v1/kitchen/resume`: releases the hold on a zone, or on the whole kitchen.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/resume",

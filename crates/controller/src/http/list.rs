@@ -1,5 +1,5 @@
-//! Lists orders in pages, from the state and the archive. Pages are sorted by order number. An order keeps its number when it is closed, so pages
-//! neither skip nor repeat orders.
+//! Paginated listing of open and archived orders. Pages are sorted by order number. An order keeps its number when it is closed, so pages neither
+//! skip nor repeat orders.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -20,8 +20,7 @@ use super::views::words::StatusFilterWord;
 
 /// Maximum number of orders per page.
 const PAGE_MAX: usize = 500;
-/// Maximum number of archived orders that one request reads, whether they match or not. A page may therefore be short even if more pages
-/// follow.
+/// Maximum number of archived orders scanned per request, whether they match or not. A page may therefore be short even if more pages follow.
 const SCANNED_MAX: usize = 2_000;
 
 /// Query parameters, such as `?status=open&limit=50&cursor=…&order=newest`.
@@ -70,7 +69,7 @@ struct Page {
     direction: Direction,
 }
 
-/// Matching orders by number, and the order number up to which the archive has been read. `scanned_upto` is None if the whole archive has been read.
+/// Matching orders, keyed by number. `scanned_upto` is the last order number scanned, or None if the scan reached the end of the archive.
 struct Found {
     orders: BTreeMap<u64, OrderView>,
     scanned_upto: Option<u64>,
@@ -155,7 +154,7 @@ impl Page {
         Ok(found)
     }
 
-    /// Returns the archive key to start from. The row with this key is not included.
+    /// Returns the archive key to start from (exclusive).
     fn first_key(&self) -> Vec<u8> {
         match (self.direction, self.cursor) {
             (_, Some(cursor)) => archive_number_key(cursor),

@@ -1,7 +1,7 @@
 //! Searches the kitchen's event log. The main backend collects the same lines from all its kitchens.
 //!
 //! The lines come from the ring buffer of events in the database, which covers the last 50,000 log indexes of this replica. Reading them also works
-//! without a majority of the replicas.
+//! without a quorum.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -22,7 +22,7 @@ use super::views::log::{LogPage, LogView};
 
 /// Maximum number of lines per page. A page always includes all lines of its last log index, so it can contain a few more.
 const PAGE_MAX: usize = 1_000;
-/// Maximum number of log entries that one request reads, whether they match or not. A page may therefore be short even if more pages follow.
+/// Maximum number of log entries scanned per request, whether they match or not. A page may therefore be short even if more pages follow.
 const SCANNED_MAX: usize = 10_000;
 
 /// Query parameters, such as `?order=table-7&device=robot1&event=device_changed&after=INDEX&limit=100`.

@@ -1,5 +1,5 @@
-//! Metrics in Prometheus' text format. Most of them are computed from the kitchen's state for each request. Counters that belong to the process come
-//! from its metrics recorder.
+//! Metrics in Prometheus' text format. Most of them are computed from the kitchen's state on each scrape. Process-level counters come from the
+//! metrics recorder.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -31,7 +31,7 @@ pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], page.0)
 }
 
-/// The response text while it is being built.
+/// Buffer for the response body.
 #[derive(Default)]
 struct Page(String);
 

@@ -71,20 +71,20 @@ pub struct ClusterInfo {
 /// Renders additional metrics in Prometheus' text format, which are appended to those of the API.
 pub type MoreMetrics = Arc<dyn Fn() -> String + Send + Sync>;
 
-/// Everything that the API reads from or acts on.
+/// Dependencies of the API handlers.
 #[derive(Clone)]
 pub struct Sources {
     pub node: RaftNode,
     /// Sends requests for a leadership transfer to the leader task.
     pub wish: mpsc::Sender<leader::HandOverRequest>,
-    /// Whether this replica is in charge, and its epoch, brokers and counters.
+    /// Status of the leader task, including its epoch, broker connections and counters.
     pub leader: watch::Receiver<leader::Status>,
     pub cluster: ClusterInfo,
     /// Connects to the APIs of other replicas.
     pub dialer: Dialer,
-    /// Whether tokens are required, and the rate limits.
+    /// Authentication mode and rate limits.
     pub access: access::Options,
-    /// Limits on the changes that the backend may make in poll mode. None: the kitchen is not in poll mode, so it refuses the exchange.
+    /// Restrictions on changes made by the backend in poll mode. None: the kitchen is not in poll mode, so it refuses the exchange.
     pub polled: Option<ChangeLimits>,
     /// Metrics of this process, from its recorder.
     pub more_metrics: Option<MoreMetrics>,

@@ -30,13 +30,13 @@ pub struct NewOrderBody {
     #[serde(default)]
     #[schema(minimum = -128, maximum = 127)]
     pub(super) priority: i8,
-    /// Time within which the kitchen promises to complete the order, in milliseconds. Default: the setting `promise_ms`.
+    /// Promised lead time for the order, in milliseconds. Default: the setting `promise_ms`.
     #[serde(default)]
     #[schema(value_type = Option<u64>, maximum = 86_400_000)]
     pub(super) promise_ms: Option<Millis>,
 }
 
-/// `PUT /v1/orders/{id}`: places an order with an ID that the client chooses.
+/// `PUT /v1/orders/{id}`: places an order with a client-supplied ID.
 ///
 /// Returns 201 if the order is new, and 200 if the same order was placed before. It is therefore safe to retry.
 #[utoipa::path(

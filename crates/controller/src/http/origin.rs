@@ -1,11 +1,11 @@
-//! Decides which web pages may use this API from a browser: those served by this replica and by the other replicas of the kitchen.
+//! Cross-origin (CORS) policy. Only pages served by one of the kitchen's replicas may use this API from a browser.
 //!
 //! If the replica that served a page fails, the page switches to another replica. For the browser, these replicas have different origins, so the API
 //! addresses of all members are allowed as origins. Pages from these origins can send GET requests, open streams, and POST JSON. They can't use
 //! cookies, other methods, or headers other than `content-type` and `authorization`.
 //!
 //! Other pages can't read any responses. Their writes are refused, because browsers send forms to other origins without a preflight request.
-//! Programs other than browsers send no `Origin` header and are not affected.
+//! Non-browser clients send no `Origin` header and are not affected.
 
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -16,11 +16,11 @@ use super::Api;
 use super::access;
 use super::problems::{Kind, Problem};
 
-/// Methods and request headers that a page from another replica may use, and response headers that it may read.
+/// CORS allowlists for pages served by another replica: methods, request headers and exposed response headers.
 const METHODS: HeaderValue = HeaderValue::from_static("GET, POST");
 const HEADERS: HeaderValue = HeaderValue::from_static("authorization, content-type");
 const EXPOSED: HeaderValue = HeaderValue::from_static("brigade-index, brigade-node, brigade-leader, date");
-/// Seconds for which browsers may cache the response to a preflight request.
+/// How long browsers may cache a preflight response, in seconds.
 const MAX_AGE: HeaderValue = HeaderValue::from_static("600");
 
 /// Origin of the web page that sent a request.

@@ -1,7 +1,7 @@
-//! Serves the kitchen's web page. Its static files are part of the program and load nothing from other sites. The page requests its data from the
+//! Serves the kitchen's web page. Its static files are embedded in the binary and load nothing from other sites. The page requests its data from the
 //! API.
 //!
-//! Browsers cache the files, but check each time whether they have changed, so that old and new files are not mixed after an update.
+//! Browsers cache the files, but revalidate them on every use, so that old and new files are not mixed after an update.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
@@ -51,8 +51,8 @@ const FILES: [File; 15] = [
     script("/page/wall.js", include_str!("../../../../assets/page/wall.js")),
 ];
 
-/// Returns true if this is the path of the page or of one of its files. These paths need no token, because the files contain no data. The page uses a
-/// token to request its data.
+/// Returns true if `path` refers to the web page or one of its static files. These paths need no token, because the files contain no data. The page
+/// uses a token to request its data.
 pub fn is_file(path: &str) -> bool {
     path == INDEX.path || FILES.iter().any(|file| file.path == path)
 }

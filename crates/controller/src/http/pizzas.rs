@@ -1,4 +1,4 @@
-//! Shows individual pizzas, whether open, packed or discarded, and remakes those that a person rejects.
+//! Handlers for looking up a pizza (open, packed or discarded) and for requesting a manual remake.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -14,7 +14,7 @@ use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::pizza::PizzaView;
 
-/// `GET /v1/pizzas/{id}`: returns one pizza, with its location, and the time until it is baked and until it burns.
+/// `GET /v1/pizzas/{id}`: returns one pizza, including its location and the time until it is done and until it burns.
 #[utoipa::path(
     get,
     path = "/v1/pizzas/{id}",
@@ -38,7 +38,7 @@ pub async fn show(
     seen.map(|_| archived).or(|| unknown(id))
 }
 
-/// The rejection of a bad pizza. The person's name and reason are recorded with the pizza.
+/// A request to remake a bad pizza. The person's name and reason are recorded with the pizza.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "actor": "ann", "reason": "wrong topping" })))]
@@ -51,9 +51,9 @@ pub struct RemakeBody {
     reason: String,
 }
 
-/// `POST /v1/pizzas/{id}/remake`: discards a bad pizza and makes it again.
+/// `POST /v1/pizzas/{id}/remake`: discards a bad pizza and remakes it.
 ///
-/// Returns the pizza that replaces it. Each remake has a new pizza ID, so repeating the request does not make another pizza.
+/// Returns the replacement pizza. Each remake has a new pizza ID, so a retry does not make another pizza.
 #[utoipa::path(
     post,
     path = "/v1/pizzas/{id}/remake",

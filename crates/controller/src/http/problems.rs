@@ -13,7 +13,7 @@ use brigade_web::problems;
 
 pub use brigade_web::TYPE_PREFIX;
 
-/// Header that confirms that the request changed nothing. A replica that forwarded the request may then retry it.
+/// Header indicating that the request was not applied. A replica that forwarded the request may then retry it.
 pub const NOT_APPLIED_HEADER: HeaderName = HeaderName::from_static("brigade-not-applied");
 
 problems! {
@@ -31,7 +31,7 @@ problems! {
     Forbidden = 403 "forbidden" "Permission denied",
     /// The backend exchange is not available, because this kitchen is not configured for poll mode.
     NotPolled = 403 "not-polled" "Kitchen not in poll mode",
-    /// The request would change something, but comes from a web page that this kitchen did not serve.
+    /// The write request comes from a web page that this kitchen did not serve.
     ForeignOrigin = 403 "foreign-origin" "Foreign origin",
     /// The path does not exist.
     UnknownRoute = 404 "unknown-route" "Unknown route",
@@ -43,7 +43,7 @@ problems! {
     UnknownPizza = 404 "unknown-pizza" "Unknown pizza",
     /// No device has this ID.
     UnknownDevice = 404 "unknown-device" "Unknown device",
-    /// No incident has this number, or it has already been decided.
+    /// The incident does not exist or has already been resolved.
     UnknownIncident = 404 "unknown-incident" "Unknown or closed incident",
     /// No token has this ID.
     UnknownToken = 404 "unknown-token" "Unknown token",
@@ -55,15 +55,15 @@ problems! {
     NotReady = 409 "not-ready" "Order not ready",
     /// The pizza has not been started, or its order is closed. `state` contains the pizza's state.
     NothingToRemake = 409 "nothing-to-remake" "Pizza can't be remade",
-    /// The device's current state does not allow this. `state` contains that state.
+    /// The device's current state does not allow this operation. `state` contains that state.
     DeviceState = 409 "device-state" "Invalid device state",
     /// The device was adopted as a different kind of device.
     KindChanged = 409 "kind-changed" "Device kind changed",
-    /// The request's epoch is over: another node is in charge.
+    /// The request's epoch is stale: another node is in charge.
     StaleEpoch = 409 "stale-epoch" "Stale epoch",
     /// This is the last admin token that never expires. Add another one before revoking it.
     LastAdmin = 409 "last-admin" "Last admin token",
-    /// The membership change is not possible, for example because the node is the leader or its number is in use.
+    /// The membership change is not possible, for example because the node is the leader or its ID is in use.
     MembersUnchanged = 409 "members-unchanged" "Membership change refused",
     /// An upgrade is in progress, and some replicas do not support this request yet.
     RulesTooOld = 409 "rules-too-old" "Upgrade in progress",
@@ -105,7 +105,7 @@ problems! {
     TimeLimit = 503 "time-limit" "Request timed out",
     /// No other replica took over leadership in time.
     TransferFailed = 503 "transfer-failed" "Leadership transfer failed",
-    /// The new replica has not copied the log yet. Repeat the request.
+    /// The new replica has not caught up yet. Retry the request.
     CatchingUp = 503 "catching-up" "Replica is catching up",
     /// This replica has reached its limit for open event streams.
     TooManyStreams = 503 "too-many-streams" "Too many event streams",
@@ -118,7 +118,7 @@ problems! {
 }
 
 impl Problem {
-    /// Adds the header that confirms that the request changed nothing.
+    /// Marks the request as not applied by setting `NOT_APPLIED_HEADER`.
     pub fn not_applied(self) -> Self {
         self.with_header(NOT_APPLIED_HEADER, HeaderValue::from_static("true"))
     }

@@ -1,4 +1,4 @@
-//! Quotes and explanations: when an order would be ready, and why a device is idle or a pizza is waiting. These requests change nothing.
+//! Read-only handlers that estimate when an order would be ready and explain why a device is idle or a pizza is waiting.
 
 use axum::extract::State;
 
@@ -14,7 +14,7 @@ use super::problems::{Kind, Problem};
 use super::views::Items;
 use super::views::quote::{QuoteView, WhyView};
 
-/// Path for quotes. Requests to it use POST, but change nothing.
+/// Path of the quote endpoint, which is read-only despite using POST.
 pub const PATH: &str = "/v1/quotes";
 
 /// `POST /v1/quotes`: estimates when an order would be ready, without placing it.
@@ -74,7 +74,7 @@ pub async fn explain_device(
     Ok(answer.map(|all| Items { items: all.into_iter().map(WhyView::of).collect() }))
 }
 
-/// `GET /v1/pizzas/{id}/explanation`: explains what a pizza of an open order is waiting for.
+/// `GET /v1/pizzas/{id}/explanation`: explains what a pizza in an open order is waiting for.
 #[utoipa::path(
     get,
     path = "/v1/pizzas/{id}/explanation",

@@ -1,4 +1,4 @@
-//! Keeps the latest events in memory, so that they are read and serialized only once for all streams and polls.
+//! Caches the latest events in memory, so that they are read and serialized only once for all streams and polls.
 //!
 //! Clients that are nearly up to date are served from memory. Others read the ring buffer in the database. The events in memory are a contiguous part
 //! of that buffer, so both sources return the same events.
@@ -12,8 +12,7 @@ use brigade_replica::{Observed, RaftNode};
 
 use super::views::event::EntryView;
 
-/// Number of log indexes whose events are kept. This is enough for pages that have just loaded, and for clients that have switched from another
-/// replica.
+/// Size of the cache, in log indexes. This is enough for pages that have just loaded, and for clients that have switched from another replica.
 const INDEXES_KEPT: u64 = 1_024;
 
 /// The events of one log entry.
@@ -22,7 +21,7 @@ pub struct Line {
     pub index: u64,
     /// The entry, for polls.
     pub entry: Arc<EntryView>,
-    /// The same entry as JSON text, for streams.
+    /// `entry` serialized as JSON, for streams.
     pub text: Arc<str>,
 }
 
@@ -50,7 +49,7 @@ impl Recent {
     /// Reads new entries up to log index `upto`, and returns at most `limit` entries after log index `after`. Returns None if some of those entries
     /// are no longer in memory.
     pub async fn entries_after(&self, node: &RaftNode, after: u64, upto: u64, limit: usize) -> Option<Vec<Line>> {
-        // Stays locked while the database is being read, because the other callers need the same entries.
+        // Hold the lock during the database read, because the other callers need the same entries.
         let mut window = self.0.lock().await;
         if window.upto < upto {
             window.read_on(node, upto).await;

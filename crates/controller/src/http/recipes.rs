@@ -1,4 +1,4 @@
-//! The menu and the kitchen's settings. A PUT request replaces the whole recipe or all settings.
+//! Handlers for recipes and kitchen settings. A PUT request replaces the whole recipe or all settings.
 
 use axum::extract::State;
 

@@ -40,7 +40,7 @@ pub struct Word {
     pub reason: Option<String>,
 }
 
-/// The caller of a request that changes something, with the name and reason from the headers.
+/// The caller of a write request, with the name and reason from the headers.
 #[derive(Clone, Debug)]
 pub struct Requester {
     caller: Caller,
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn reason_above_maximum_length_is_rejected() {
+    fn overlong_reason_is_rejected() {
         let long = "x".repeat(201);
         assert!(requester(&[(REASON_HEADER, long.as_bytes())]).is_err());
         assert!(requester(&[]).unwrap().audit_context(&word("ann", &long)).is_err());

@@ -1,4 +1,4 @@
-//! Lists, adds and revokes API tokens, and shows callers their own access rights.
+//! Lists, adds and revokes API tokens, and shows callers their own permissions.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -31,13 +31,13 @@ pub struct NewTokenBody {
     /// Role of the token. It determines which requests are allowed.
     #[schema(value_type = TokenRoleWord)]
     pub(super) role: Role,
-    /// Time until the token expires, in milliseconds. Default: the token never expires.
+    /// Lifetime of the token, in milliseconds. Default: the token never expires.
     #[serde(default)]
     #[schema(value_type = Option<u64>, minimum = 1_000, maximum = 315_360_000_000_u64)]
     pub(super) life_ms: Option<Millis>,
 }
 
-/// `GET /v1/access`: returns the caller's name, role and access rights.
+/// `GET /v1/access`: returns the caller's name, role and permissions.
 #[utoipa::path(
     get,
     path = "/v1/access",

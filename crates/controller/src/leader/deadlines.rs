@@ -15,7 +15,7 @@ use brigade_replica::RaftNode;
 /// Maximum time to sleep. This limits the delay after a missed wake-up.
 const SLEEP_MAX: Duration = Duration::from_secs(1);
 
-/// Pause after an entry that did not clear its deadline, so that repeated entries do not flood the log.
+/// Backoff after an entry that did not clear its deadline, so that repeated entries do not flood the log.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Maximum time without an entry while a deadline is pending.

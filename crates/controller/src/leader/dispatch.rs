@@ -1,9 +1,9 @@
 //! Decides which messages to send to devices now. `due` selects them, mostly from the outbox, and `serve::dispatch`
 //! publishes them.
 //!
-//! An instruction is repeated every second under the same ID until the device's state reflects the instruction, or
-//! until the instruction expires. A device receives instructions only after it has reported its state in this epoch.
-//! Before that, it is only asked for its state. Lost devices are skipped until they send heartbeats again.
+//! An instruction is resent every second under the same ID until the device's state reflects the instruction, or until
+//! the instruction expires. A device receives instructions only after it has reported its state in this epoch. Before
+//! that, it is only asked for its state. Lost devices are skipped until they send heartbeats again.
 
 use brigade_kitchen::{
     After, AttemptId, AttemptState, Device, DeviceId, Epoch, Instruction, InstructionId, Kitchen, Life, Millis, Op,
@@ -13,14 +13,13 @@ use brigade_protocol::{self as protocol, Act, AllCmd, Cmd, TaskStart, ZoneOp};
 
 use super::memory::Memory;
 
-/// Interval between repetitions of an instruction, in milliseconds.
+/// Retransmission interval for instructions, in milliseconds.
 pub const REPEAT_MS: Millis = 1_000;
 
 /// Minimum interval between two requests for a device's state or facts, in milliseconds.
 pub const ASK_MS: Millis = 400;
 
-/// Smallest `n` in the ID of a message that does not come from the log. It is so high that these IDs never collide with
-/// the IDs of instructions.
+/// Lowest `n` for IDs of messages that do not come from the log. High enough to avoid collisions with instruction IDs.
 const QUESTIONS_FROM: u32 = 1 << 24;
 
 /// One message to a device.
@@ -101,8 +100,8 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
     outgoing
 }
 
-/// Returns the zone holds and resumes that have not been published in this tenure. Publishing them only saves time,
-/// because the next lease for each device contains the same information.
+/// Returns the zone holds and resumes that have not been published in this tenure. Publishing them only reduces
+/// latency, because the next lease for each device contains the same information.
 ///
 /// Zones whose names are not valid IDs are skipped, because no device can be in them.
 pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<AllCmd> {
@@ -190,8 +189,7 @@ fn to_params(params: &Params) -> protocol::Params {
 }
 
 /// Converts a name from the kitchen's state to an ID for the device protocol. Names of recipes and tasks are always
-/// valid IDs. Names of oven programs are entered by people, so characters that are not allowed in IDs are replaced with
-/// dashes.
+/// valid IDs. Oven program names are free text, so characters that are not allowed in IDs are replaced with dashes.
 fn wire_id(text: &str) -> protocol::Id {
     text.parse().unwrap_or_else(|_| {
         let sanitized: String =

@@ -18,7 +18,7 @@ use brigade_replica::RaftNode;
 use super::link::{Connections, Inbound, Links};
 use super::memory::{DEVICES_MAX, Pulse};
 
-/// A replica's report to the other replicas about the devices that it hears from.
+/// Summary of the device heartbeats that a replica has received, shared with its peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeartbeatReport {
     /// True if the replica is connected to at least one broker.
@@ -64,7 +64,7 @@ impl HeartbeatRecorder {
         self.lock_pulses().clone()
     }
 
-    /// Sets the broker connections from which `report` determines whether this replica is listening.
+    /// Sets the broker connections that `report` checks to determine whether this replica is listening.
     pub fn use_links(&self, links: Arc<Links>) {
         *self.links.lock() = Some(links);
     }

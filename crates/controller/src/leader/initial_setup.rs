@@ -14,9 +14,9 @@ use brigade_kitchen::{Command, Kitchen, Reply, Rules, Settings};
 use super::rules;
 use super::tenure::Shared;
 
-/// Maximum time that a new kitchen waits for its replicas to report which rules versions they support, if its settings
+/// How long to wait for the replicas to report their supported rules versions. Applies only if a new kitchen's settings
 /// need a newer version.
-const RULES_LIMIT: Duration = Duration::from_secs(5);
+const RULES_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Applies the configured settings and menu to a new kitchen. If an earlier leader crashed before the menu was
 /// complete, adds the missing recipes. Returns the settings if some of them can't take effect yet, because a replica is
@@ -32,7 +32,7 @@ pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<Settings> {
     }
     let wanted = &shared.options.settings;
     if is_bare && wanted.since() > shared.node.with_kitchen(Kitchen::rules) {
-        let _ = timeout(RULES_LIMIT, rules::raise_version_to(shared, wanted.since())).await;
+        let _ = timeout(RULES_TIMEOUT, rules::raise_version_to(shared, wanted.since())).await;
     }
     let settings = wanted.under(shared.node.with_kitchen(Kitchen::rules));
     let deferred = (is_bare && settings != *wanted).then(|| wanted.clone());
@@ -68,7 +68,7 @@ pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Opti
     }
 }
 
-/// Proposes a command. Returns false if the command was not confirmed, as described at `Shared::propose`.
+/// Proposes a command. Returns false if the command was not confirmed. See `Shared::propose`.
 async fn propose_setup(shared: &Shared, command: Command) -> bool {
     match shared.propose(command).await {
         Some(Reply::Refused(refusal)) => {

@@ -13,13 +13,13 @@ use super::memory::{Memory, Pulse};
 /// How the node in charge must handle a message.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Meaning {
-    /// A heartbeat, to which the node in charge responds with a start lease.
+    /// A heartbeat. The node in charge responds with a start lease.
     Beat(DeviceId, Heartbeat),
     /// A command that must be recorded in the log.
     Record(Command),
     /// Nothing more to do. `memory` is already up to date.
     Nothing,
-    /// A message that says which node is in charge.
+    /// An announcement of the node in charge.
     Leader(protocol::Leader),
 }
 
@@ -59,8 +59,7 @@ pub fn read(
     })
 }
 
-/// Records a state if something important has changed. If only the progress or the telemetry has changed, nothing is
-/// recorded.
+/// Records a device's state if it has changed. Changes to progress or telemetry alone are not recorded.
 fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: &State, mono: Millis) -> Meaning {
     // An unknown device must first report its facts. The controller asks for them when it receives the device's
     // heartbeats.
@@ -145,8 +144,8 @@ fn read_conn(memory: &mut Memory, device: &DeviceId, conn: &protocol::Conn) -> M
     Meaning::Nothing
 }
 
-/// Returns true if this node, which is in charge in `epoch`, must replace a leader message with its own. This is the
-/// case if the message is from an earlier epoch, or says that `epoch` is over.
+/// Returns true if a leader message is stale: it is from before `epoch`, or says that `epoch` has ended. The node in
+/// charge must then replace it with its own.
 pub fn is_outdated_leader_message(said: &protocol::Leader, epoch: kitchen::Epoch) -> bool {
     let ours = said.epoch == epoch && said.st == protocol::LeaderState::Up;
     said.epoch <= epoch && !ours

@@ -1,10 +1,10 @@
-//! The two leases of a tenure. The quorum lease proves that a majority responded recently, so no other node can be in
-//! charge. A start lease is the response to a device's heartbeat, and lists the instructions that the device may start
-//! now.
+//! Implements the quorum lease and start leases. The quorum lease proves that a majority responded recently, so no
+//! other node can be in charge. A start lease is the response to a device's heartbeat, and lists the instructions that
+//! the device may start now.
 //!
 //! A start lease is granted only while the quorum lease is valid. Before it is sent, the current time is recorded for
-//! each instruction that it lists. From these times, the kitchen calculates the latest time at which the attempts on a
-//! lost device can have ended.
+//! each instruction that it lists. The kitchen uses these timestamps to bound how long a lost device's attempts may
+//! keep running.
 
 use brigade_kitchen::{DeviceId, Epoch, Instruction, Kitchen, Millis, Op};
 use brigade_protocol::{Heartbeat, Lease};
@@ -62,9 +62,8 @@ pub fn answer(
 }
 
 /// Returns true if one of the device's attempts is overdue. The device must then get no more instructions. An entry
-/// that declares the device stuck may already have been proposed. From that entry's time, the kitchen calculates the
-/// latest time at which the device's attempts can have ended. An instruction in a later lease could still be running
-/// after that time.
+/// that declares the device stuck may already have been proposed. The kitchen uses that entry's timestamp to bound how
+/// long the device's attempts may keep running. An instruction in a later lease could run past that bound.
 fn is_overdue(kitchen: &Kitchen, device: &DeviceId, now: Millis) -> bool {
     kitchen.attempts().any(|a| a.device == *device && a.due_at.is_some_and(|at| at <= now))
 }

@@ -23,7 +23,7 @@ use super::Options;
 
 /// A received message, with its broker and a publisher that can acknowledge it.
 pub struct Inbound {
-    /// Index of the broker, in the order of the configuration.
+    /// Index of the broker, in configuration order.
     pub link: usize,
     pub message: Message,
     /// Publisher of the connection that delivered the message.
@@ -31,8 +31,8 @@ pub struct Inbound {
 }
 
 impl Inbound {
-    /// Acknowledges the message to the broker. If the message must be recorded, this must happen first, because the
-    /// broker does not deliver acknowledged messages again.
+    /// Acknowledges the message to the broker. Any log entry for the message must be committed first, because the
+    /// broker does not redeliver acknowledged messages.
     pub fn acknowledge(&self) {
         if self.message.wants_ack()
             && let Err(error) = self.publisher.ack(&self.message)
@@ -147,7 +147,7 @@ impl Links {
     }
 }
 
-/// Maximum number of received messages waiting in the queue. When the queue is full, the brokers must wait.
+/// Capacity of the inbound message queue. A full queue applies backpressure to the brokers.
 const INBOX: usize = 1_024;
 
 /// Open connections to the brokers. Dropping this value closes them and discards all unsent messages.
@@ -173,7 +173,7 @@ impl Connections {
 }
 
 /// Keeps one link connected until this future is dropped. Received messages go to `inbox`. The queue is bounded, so
-/// that a slow reader slows down the broker instead of filling the memory.
+/// that a slow reader applies backpressure to the broker instead of exhausting memory.
 async fn run(links: Arc<Links>, link: usize, inbox: mpsc::Sender<Inbound>) {
     let mut pause = Duration::from_millis(20);
     loop {

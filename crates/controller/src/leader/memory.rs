@@ -1,4 +1,4 @@
-//! Data about devices and sent messages that the node in charge keeps only in memory. It is discarded when the tenure
+//! In-memory state that the node in charge uses to track devices and sent messages. It is discarded when the tenure
 //! ends. All persistent data is in the kitchen's state.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use brigade_kitchen::{Command, DeviceId, Facts, InstructionId, Millis, Report};
 use brigade_protocol::Heartbeat;
 
-/// Maximum number of devices to remember, so that a flood of unknown devices can't fill the memory.
+/// Maximum number of devices to track, so that a flood of unknown devices can't exhaust memory.
 pub const DEVICES_MAX: usize = 1_000;
 
 /// Data from the latest heartbeats that this node has received from a device.
@@ -16,7 +16,7 @@ pub struct Pulse {
     pub heard_ms: Millis,
     /// Boot ID, which the device chooses at random when it powers up.
     pub boot: u64,
-    /// Index of the broker that delivered the heartbeat, in the order of the configuration.
+    /// Index of the broker that delivered the heartbeat, in configuration order.
     pub link: usize,
     /// Revision of the device's state, according to its last heartbeat.
     pub rev: u64,
@@ -25,8 +25,8 @@ pub struct Pulse {
     /// The device's uptime when its last heartbeat arrived, in milliseconds. The uptime in a delayed heartbeat is too
     /// low, so a higher value is used if it can be calculated from an earlier heartbeat.
     pub up_ms: Millis,
-    /// Time of the last heartbeat that showed no new state, because its revision had already been proposed in this
-    /// tenure. All changes in a newer revision happened after that time.
+    /// Arrival time of the last heartbeat whose revision had already been proposed in this tenure. Any change in a
+    /// newer revision happened later.
     pub known_ms: Option<Millis>,
 }
 
@@ -35,7 +35,7 @@ impl Pulse {
     /// arrived (CLOCK_BOOTTIME).
     pub fn of(beat: &Heartbeat, link: usize, heard_ms: Millis, before: Option<&Self>) -> Self {
         let before = before.filter(|before| before.boot == beat.boot);
-        // The clocks of the node and the device run at rates that differ by at most 1%.
+        // Clock drift between the node and the device is at most 1%.
         let proven = |before: &Self| before.up_ms.saturating_add(heard_ms.saturating_sub(before.heard_ms) * 99 / 100);
         let up_ms = before.map_or(0, proven).max(beat.up_ms);
         let known_ms = before.and_then(|before| before.known_ms);
@@ -56,11 +56,11 @@ pub struct Memory {
     pub sent: BTreeMap<InstructionId, Millis>,
     /// Time when each device was last asked for its state or facts (CLOCK_BOOTTIME).
     pub asked: BTreeMap<DeviceId, Millis>,
-    /// Kitchen time when a lease last listed each instruction.
+    /// Kitchen time when each instruction was last included in a lease.
     pub named: BTreeMap<InstructionId, Millis>,
-    /// Devices that get no leases, because they were judged lost and are not live again yet.
+    /// Devices that were marked lost. They get no leases until they are live again.
     pub withheld: BTreeSet<DeviceId>,
-    /// Devices that were judged lost, although the log may not contain this verdict yet.
+    /// Devices that were marked lost, but whose log entry may not be committed yet.
     pub unsettled: BTreeSet<DeviceId>,
     /// Facts that the kitchen refused, for each device. They are not proposed again.
     pub refused: BTreeMap<DeviceId, Facts>,
@@ -70,8 +70,7 @@ pub struct Memory {
     pub connections: BTreeMap<DeviceId, (u64, u64)>,
     /// Zones on hold, as last published in this tenure.
     pub held_zones: BTreeSet<String>,
-    /// Number of messages in this tenure that did not come from the log. Each of these messages gets the next number as
-    /// part of its ID.
+    /// Per-tenure counter for generating the IDs of messages that do not come from the log.
     pub questions: u32,
 }
 

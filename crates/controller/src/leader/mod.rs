@@ -1,6 +1,5 @@
-//! Does the work of the node in charge, which is the only node that may instruct devices. Each node waits until its
-//! replica is the leader, takes charge through the log, serves until the tenure ends, hands over leadership, and waits
-//! again.
+//! Runs the leadership loop. Only the node in charge may instruct devices. Each node waits until its replica is the
+//! leader, takes charge through the log, serves until the tenure ends, hands over leadership, and waits again.
 //!
 //! This code never assumes that this node is still the leader. The log determines which node is in charge
 //! (`take_charge`). The quorum lease is checked before each message is published. Every entry of a tenure carries the
@@ -58,7 +57,7 @@ pub struct Options {
     pub credentials: Option<(String, String)>,
     /// TLS settings for connections to brokers.
     pub broker_dialer: Dialer,
-    /// TLS settings for requests to other replicas, which report the devices that they hear from.
+    /// TLS settings for fetching heartbeat reports from other replicas.
     pub peer_dialer: Dialer,
     /// Length of the quorum lease, in milliseconds. This is the minimum election timeout.
     pub quorum_lease_ms: u64,
@@ -81,7 +80,7 @@ pub struct HandOverRequest {
     pub answer: oneshot::Sender<Result<NodeId, TransferError>>,
 }
 
-/// Pause before this node tries again to take charge.
+/// Retry delay after a failed attempt to take charge.
 const RETRY: Duration = Duration::from_millis(50);
 
 /// Runs until `stop` is cancelled. Takes charge whenever this replica is the leader, and hands over leadership when the
@@ -134,8 +133,8 @@ pub async fn run(
 /// Interval at which a sidelined node checks whether it is the leader.
 const SIDELINE_CHECK: Duration = Duration::from_millis(50);
 
-/// Waits until this node becomes sidelined, or until it is no longer sidelined. If it becomes the leader while it is
-/// sidelined, tries to hand leadership back and returns.
+/// Waits until this node's sidelined status changes. If the node is elected while sidelined, tries to hand leadership
+/// back and returns.
 async fn handle_sideline(node: &RaftNode) {
     let mut own = node.watch_sideline();
     let before = node.sideline();

@@ -2,7 +2,7 @@
 //! that another replica still hears from is not lost. In that case, the fault lies with this node.
 //!
 //! Silence is measured from the last heartbeat, the time when this node took charge, or the broker's SUBACK, whichever
-//! is latest. A node without a broker connection judges no devices.
+//! is latest. A node without a broker connection does not assess liveness.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,29 +11,28 @@ use brigade_kitchen::{Device, DeviceId, InstructionId, Kitchen, Life, Millis, St
 use super::heartbeats::HeartbeatReport;
 use super::memory::Memory;
 
-/// Minimum time without heartbeats after which a device is considered lost, in milliseconds. Heartbeats count
-/// regardless of which replica receives them, and from which broker.
+/// Minimum heartbeat timeout before a device is marked lost, in milliseconds. A heartbeat received by any replica
+/// through any broker resets it.
 pub const LOST_MS: Millis = 5_000;
 
-/// Time that a device may need to switch to another broker after four unanswered heartbeats (rule 8 of the device
+/// Time allowed for a device to fail over to another broker after four unanswered heartbeats (rule 8 of the device
 /// protocol): a random wait of up to a second, and a connection attempt.
 const SWITCH_BROKER_MS: Millis = 2_000;
 
-/// Devices are considered to have fallen silent at the same time if their last heartbeats are at most this time plus
-/// one heartbeat interval apart.
+/// Tolerance for deciding that devices fell silent together. Their last heartbeats may be this far apart, plus one
+/// heartbeat interval.
 const SAME_TIME_MS: Millis = 1_000;
 
-/// If all devices fall silent at the same time, the brokers are considered the cause for at most this time, in
-/// milliseconds.
+/// If all devices fall silent together, assume a broker outage for at most this long, in milliseconds.
 const BROKERS_SILENT_MS: Millis = 60_000;
 
-/// Time without a broker connection after which the node in charge hands over, in milliseconds.
+/// The node in charge hands over after this long without a broker connection, in milliseconds.
 pub const NO_BROKER_MS: Millis = 2_000;
 
-/// Time after which the node in charge hands over if it hears from fewer devices than another replica, in milliseconds.
+/// The node in charge hands over if it hears from fewer devices than another replica for this long, in milliseconds.
 pub const DEAF_MS: Millis = 5_000;
 
-/// Input for judging devices. All times are in milliseconds (this machine's CLOCK_BOOTTIME).
+/// Input to the device liveness check. All times are in milliseconds (this machine's CLOCK_BOOTTIME).
 #[derive(Clone, Debug, Default)]
 pub struct MonitorInput {
     /// The current time.
@@ -84,8 +83,8 @@ fn fell_silent_at_same_time(kitchen: &Kitchen, memory: &Memory, hearing: &Monito
     alive.len() > 1 && last - first <= beat_ms + SAME_TIME_MS && !alive.iter().any(has_will)
 }
 
-/// Returns the longest time that a baked pizza may stay in its oven, up to `BROKERS_SILENT_MS`. No pizza has to burn
-/// during an outage that is shorter than this.
+/// Returns the longest time that a baked pizza may stay in its oven, up to `BROKERS_SILENT_MS`. A shorter outage need
+/// not burn any pizzas.
 fn longest_window_ms(kitchen: &Kitchen) -> Millis {
     kitchen.recipes().map(|recipe| recipe.window_ms).max().unwrap_or(0).min(BROKERS_SILENT_MS)
 }
@@ -104,8 +103,8 @@ fn life_of(device: &Device, memory: &Memory, hearing: &MonitorInput, since: Mill
     }
 }
 
-/// Returns the devices to judge now: those whose recorded `Life` is out of date, and those whose loss may not have been
-/// recorded yet.
+/// Returns the devices that need a liveness update: those whose recorded `Life` is out of date, and those whose loss
+/// may not have been recorded yet.
 pub fn devices_to_judge(kitchen: &Kitchen, memory: &mut Memory, hearing: &MonitorInput) -> BTreeSet<DeviceId> {
     let Memory { withheld, unsettled, .. } = &mut *memory;
     withheld.retain(|id| unsettled.contains(id) || kitchen.device(id).is_some_and(|d| d.life != Life::Live));
@@ -113,12 +112,12 @@ pub fn devices_to_judge(kitchen: &Kitchen, memory: &mut Memory, hearing: &Monito
     judge(kitchen, memory, hearing).into_iter().map(|(device, _)| device).chain(unsettled).collect()
 }
 
-/// Judges one device. If it is judged lost, it gets no more leases, and the returned map contains the time when a lease
-/// last listed each of its instructions. From these times, the kitchen calculates the latest time at which the device's
-/// attempts can have ended.
+/// Determines one device's liveness. A lost device gets no more leases, and the returned map records when each of its
+/// instructions was last included in a lease. The kitchen uses these timestamps to bound how long the device's attempts
+/// may keep running.
 ///
-/// The verdict that a device is lost is proposed repeatedly until it is known to have been applied. Until then, the
-/// device gets no leases, because a lease would contradict the verdict.
+/// The proposal that marks a device lost is retried until it is known to have been applied. Until then, the device gets
+/// no leases, because a lease would contradict the proposal.
 pub fn judge_one(
     kitchen: &Kitchen,
     memory: &mut Memory,
@@ -139,9 +138,9 @@ pub fn judge_one(
 /// Reason why another node should be in charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Impaired {
-    /// This node has had no broker connection for a while, and another node has one.
+    /// This node has had no broker connection for `NO_BROKER_MS`, and another node has one.
     NoBroker,
-    /// Another replica has heard from more devices for a while.
+    /// Another replica has heard from more devices than this node for `DEAF_MS`.
     Deaf,
 }
 

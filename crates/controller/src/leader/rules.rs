@@ -16,7 +16,7 @@ use brigade_kitchen::{Command, Kitchen, NodeId, Rules, Settings};
 use super::initial_setup;
 use super::tenure::Shared;
 
-/// Pause before retrying a failed proposal.
+/// Delay before retrying a failed proposal.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// Returns the newest rules version that all members support, if it is newer than `current`.
@@ -66,7 +66,7 @@ async fn raise_version(shared: &Shared) -> bool {
             }
             continue;
         }
-        // A membership change updates the status, and a restarted program reports its newest rules version again.
+        // A membership change updates the status, and a restarted replica reports its newest rules version again.
         let changed = tokio::select! {
             changed = heard.changed() => changed,
             changed = standing.changed() => changed,
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn newest_rules_version_that_all_members_support_is_due() {
+    fn upgrade_picks_newest_version_all_members_support() {
         let heard = BTreeMap::from([(1, Rules(3)), (2, Rules(2)), (3, Rules(4)), (9, Rules(1))]);
         assert_eq!(due(Rules(1), [1, 2, 3], &heard), Some(Rules(2)), "node 9 is not a member");
         assert_eq!(due(Rules(2), [1, 2, 3], &heard), None);
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn no_rules_version_is_due_until_all_members_have_reported() {
+    fn upgrade_waits_for_all_members_to_report() {
         let heard = BTreeMap::from([(1, Rules(2)), (2, Rules(2))]);
         assert_eq!(due(Rules(1), [1, 2, 3], &heard), None);
     }

@@ -25,14 +25,14 @@ use super::{dispatch as deciding, lease, room};
 /// Interval at which dispatch and monitor run if nothing wakes them.
 const TICK: Duration = Duration::from_millis(200);
 
-/// Maximum number of reports that are being committed at the same time. While this limit is reached, no more messages
-/// are read, and the brokers must wait.
+/// Maximum number of report proposals in flight. At the limit, intake stops reading, which applies backpressure to the
+/// brokers.
 const REPORTS_MAX: usize = 1_024;
 
-/// Time after which a message that holds or resumes a zone expires.
+/// Time to live for zone hold and resume messages.
 const ZONE_TTL: Duration = Duration::from_secs(5);
 
-/// Interval at which the other replicas are asked which devices they hear from, in milliseconds.
+/// Polling interval for the other replicas' heartbeat reports, in milliseconds.
 const ASK_OTHERS_MS: Millis = 1_000;
 
 /// Processes messages from devices until the connections are closed or a report can't be recorded.
@@ -233,7 +233,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     }
 }
 
-/// Returns the URLs at which the other members report which devices they hear from.
+/// Returns the URLs of the other members' heartbeat reports.
 fn heartbeat_urls(shared: &Shared) -> Vec<String> {
     let others = shared.node.peers().into_iter().filter(|(id, _)| *id != shared.options.node);
     others.map(|(_, peer)| format!("{}/witness", shared.options.peer_dialer.url(&peer.peer))).collect()

@@ -1,8 +1,8 @@
-//! Status of a node and its tenure, for the API, metrics and logs. No decision depends on it.
+//! Status of a node and its tenure, for the API, metrics and logs. It is purely informational.
 
 use brigade_kitchen::{Epoch, NodeId};
 
-/// Whether a node is in charge, and its connections and counters.
+/// A node's tenure status, connections and counters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// True from `take_charge` to `hand_over`.
@@ -10,13 +10,13 @@ pub struct Status {
     /// Epoch of the node's current tenure, or of its last one.
     pub epoch: Option<Epoch>,
     pub node: NodeId,
-    /// The configured brokers, and whether this node is connected to them.
+    /// Connection status of each configured broker.
     pub brokers: Vec<BrokerStatus>,
     /// State of the connection to the main backend. None before the first exchange.
     pub backend: Option<BackendStatus>,
     /// Number of tenures that this process has begun.
     pub tenures: u64,
-    /// Number of instructions published by this process, including repetitions.
+    /// Number of instructions published by this process, including retransmissions.
     pub instructions_published: u64,
     /// Number of start leases sent by this process.
     pub leases_answered: u64,
@@ -26,7 +26,7 @@ pub struct Status {
     pub storage_low: Vec<NodeId>,
 }
 
-/// A broker, and whether this node is connected to it.
+/// Status of this node's connection to one broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerStatus {
     pub url: String,

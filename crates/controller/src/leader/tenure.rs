@@ -42,7 +42,7 @@ pub enum EndOfTenure {
     StorageLow(NodeId),
     /// This node is in maintenance.
     Maintenance,
-    /// A task of the tenure ended, because its proposals are no longer committed.
+    /// One of the tenure's tasks exited because its proposals are no longer being committed.
     Broken,
 }
 
@@ -64,7 +64,7 @@ impl fmt::Display for EndOfTenure {
 /// State shared by the tasks of a tenure.
 pub struct Shared {
     pub options: Arc<Options>,
-    /// The replica.
+    /// The local Raft replica.
     pub node: RaftNode,
     pub epoch: Epoch,
     /// Time when the tenure began, in milliseconds (CLOCK_BOOTTIME).

@@ -1,4 +1,5 @@
-//! Tests the leader's decisions with a kitchen and a memory built by the test, without a node, a broker or a clock.
+//! Unit tests for the leader's decision logic. They build `Kitchen` and `Memory` directly, without a node, broker or
+//! clock.
 
 use brigade_kitchen::device::actions_of;
 use brigade_kitchen::recipe::built_in_menu;
@@ -17,7 +18,7 @@ use super::memory::{DEVICES_MAX, Memory, Pulse};
 use super::monitor::{self, MonitorInput};
 use super::{lease, memory};
 
-/// A kitchen with two robots and an oven, and the memory of its leader.
+/// A kitchen with two robots and an oven, plus the leader's in-memory state.
 struct Scene {
     kitchen: Kitchen,
     memory: Memory,
@@ -160,7 +161,7 @@ fn zone_hold_and_resume_are_published_once() {
 }
 
 #[test]
-fn instruction_is_repeated_until_device_state_reflects_it() {
+fn instruction_is_resent_until_device_confirms_it() {
     let mut scene = Scene::new();
     let first = scene.due(1_000);
     assert_eq!(starts(&first), 1);
@@ -196,7 +197,7 @@ fn former_leader_sends_no_messages() {
 }
 
 #[test]
-fn new_leader_asks_devices_for_state_before_sending_instructions() {
+fn new_leader_requests_device_state_before_sending_instructions() {
     let mut scene = Scene::new();
     scene.apply(None, Command::TakeCharge { node: 2, incarnation: 1, gap_measured: true, kitchen: String::new() });
     scene.memory = Memory::default();
@@ -215,7 +216,7 @@ fn expired_start_instruction_is_not_sent() {
 }
 
 #[test]
-fn device_with_newer_state_revision_is_asked_for_state() {
+fn newer_revision_in_heartbeat_triggers_state_request() {
     let mut scene = Scene::new();
     assert!(questions(&scene.due(1_000)).is_empty());
     scene.memory.pulses.get_mut(&robot()).expect("robot1 has sent a heartbeat").rev = 5;
@@ -223,7 +224,7 @@ fn device_with_newer_state_revision_is_asked_for_state() {
 }
 
 #[test]
-fn unknown_device_is_asked_for_facts_until_they_are_refused() {
+fn rejected_device_facts_are_not_requested_again() {
     let mut scene = Scene::new();
     let stranger: DeviceId = "robot9".parse().expect("a valid ID");
     scene.hear(&stranger, 1_000);
@@ -244,7 +245,7 @@ fn unknown_device_is_asked_for_facts_until_they_are_refused() {
 // lease
 
 #[test]
-fn lease_lists_open_instructions_and_time_of_listing_is_recorded() {
+fn lease_lists_open_instructions_and_records_grant_time() {
     let mut scene = Scene::new();
     let lease = scene.answer(BOOT).expect("a lease");
     let open: Vec<_> = scene.kitchen.outbox().map(|i| i.id).collect();
@@ -253,7 +254,7 @@ fn lease_lists_open_instructions_and_time_of_listing_is_recorded() {
 }
 
 #[test]
-fn no_lease_is_granted_for_different_boot_id_lost_device_or_old_epoch() {
+fn lease_is_denied_after_reboot_loss_or_takeover() {
     let mut scene = Scene::new();
     assert_eq!(scene.answer(BOOT + 1), None, "a different boot ID");
     scene.memory.withheld.insert(robot());
@@ -267,7 +268,7 @@ fn no_lease_is_granted_for_different_boot_id_lost_device_or_old_epoch() {
 }
 
 #[test]
-fn cancelled_instruction_is_removed_from_lease_but_not_from_memory() {
+fn cancelled_instruction_is_dropped_from_lease_but_still_tracked() {
     let mut scene = Scene::new();
     let named = scene.answer(BOOT).expect("a lease").open[0];
     let cancel = Command::CancelOrder { order: "o1".parse().expect("a valid ID"), reason: String::new() };
@@ -282,13 +283,13 @@ fn cancelled_instruction_is_removed_from_lease_but_not_from_memory() {
 }
 
 #[test]
-fn instruction_for_overdue_attempt_is_not_listed_in_lease() {
+fn lease_omits_instruction_for_overdue_attempt() {
     let mut scene = Scene::new();
     let due_at = scene.kitchen.attempts().next().and_then(|a| a.due_at).expect("a planned attempt has a due time");
     scene.now = due_at - 1;
     assert_eq!(scene.answer(BOOT).expect("a lease").open.len(), 1);
-    // The entry that judges the attempt is proposed at `due_at` but applied much later. From the entry's own time, the
-    // kitchen calculates the latest time at which the attempt can have ended.
+    // The entry that judges the attempt is proposed at `due_at` but applied much later. The kitchen uses the entry's
+    // timestamp to bound how long the attempt may keep running.
     scene.now = due_at + 700;
     assert!(scene.answer(BOOT).expect("the device still gets a lease").open.is_empty());
     assert!(scene.memory.named.values().all(|at| *at < due_at));
@@ -302,7 +303,7 @@ fn instruction_for_overdue_attempt_is_not_listed_in_lease() {
 
 // monitor
 
-/// Returns the input for judging devices at `mono`. This node has been listening since 500 ms.
+/// Returns the liveness check input at time `mono`. This node has been listening since 500 ms.
 fn at(mono: Millis) -> MonitorInput {
     MonitorInput { mono, in_charge_since: 500, subscribed_at: Some(500), ..MonitorInput::default() }
 }
@@ -322,7 +323,7 @@ fn silent_device_becomes_suspect_then_lost() {
 }
 
 #[test]
-fn device_with_longer_heartbeat_interval_is_judged_lost_later() {
+fn liveness_timeout_scales_with_heartbeat_interval() {
     let mut scene = Scene::new();
     let facts = intake::to_facts(&Facts { hb_ms: 5_000, ..facts(DeviceKind::BeforeOven) });
     scene.apply_in_tenure(Command::RecordFacts { device: robot(), boot: BOOT, facts });
@@ -333,7 +334,7 @@ fn device_with_longer_heartbeat_interval_is_judged_lost_later() {
 }
 
 #[test]
-fn devices_that_fall_silent_simultaneously_are_judged_lost_later() {
+fn suspected_broker_outage_extends_liveness_timeout() {
     let mut scene = Scene::new();
     let lost = |scene: &Scene, mono| scene.judge(&at(mono)).iter().filter(|(_, life)| *life == Life::Lost).count();
     let window_ms = scene.kitchen.recipes().map(|recipe| recipe.window_ms).max().expect("a menu");
@@ -346,7 +347,7 @@ fn devices_that_fall_silent_simultaneously_are_judged_lost_later() {
 }
 
 #[test]
-fn node_does_not_judge_devices_until_it_has_listened_long_enough() {
+fn liveness_timeout_starts_after_takeover_and_subscription() {
     let scene = Scene::new();
     let deaf = MonitorInput { mono: 90_000, in_charge_since: 500, ..MonitorInput::default() };
     assert!(scene.judge(&deaf).is_empty());
@@ -395,7 +396,7 @@ fn state_with_lower_revision_is_ignored() {
 }
 
 #[test]
-fn only_revision_is_updated_if_state_is_unchanged() {
+fn unchanged_state_only_updates_revision() {
     let mut scene = Scene::new();
     let same = scene.state(8);
     assert_eq!(scene.read("robot1", Leaf::State, &same, false), Meaning::Nothing);
@@ -421,7 +422,7 @@ fn will_message_from_older_connection_is_ignored() {
 }
 
 #[test]
-fn unknown_devices_are_remembered_up_to_limit() {
+fn tracking_of_unknown_devices_is_bounded() {
     let mut scene = Scene::new();
     let heartbeat = Heartbeat { boot: 1, seq: 1, rev: 1, up_ms: 1 };
     for n in 0..2 * DEVICES_MAX {
@@ -468,7 +469,7 @@ fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
 }
 
 #[test]
-fn report_contains_measured_or_longest_possible_task_ages() {
+fn unmeasured_task_ages_fall_back_to_upper_bound() {
     let measured = Ages { began_ms: Some(11_000), ended_ms: Some(4_000), is_measured: true };
     assert_eq!(ages_of(Some((80_000, 87_000))), Some(measured), "measured by the device's own clock");
     let at_most = Ages { began_ms: Some(1_000), ended_ms: Some(1_000), is_measured: false };

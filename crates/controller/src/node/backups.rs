@@ -40,7 +40,7 @@ fn fortnight() -> usize {
     14
 }
 
-/// Pause after a failed backup, and minimum pause between two checks.
+/// Retry delay after a failed backup. Also the minimum interval between checks.
 const RETRY: Duration = Duration::from_secs(60);
 
 impl Options {
@@ -97,7 +97,7 @@ impl BackupDirectory {
         let newest = mine.last().map(|path| fs::metadata(path)?.modified()).transpose()?;
         update_backup_metric(newest);
         let left = time_until_due(newest, now, self.options.every());
-        // A replica that does not know who the leader is may be cut off, and its backup could be out of date.
+        // A replica with no known leader may be partitioned, so its backup could be stale.
         if !left.is_zero() || self.node.leader().is_none() {
             return Ok(left.max(RETRY).min(self.options.every()));
         }
@@ -143,8 +143,8 @@ impl BackupDirectory {
     }
 }
 
-/// Returns the file name of a backup, for example `main-street-node2-20260728T123456Z.backup`. Sorting the names sorts
-/// the backups by time.
+/// Returns the file name of a backup, for example `main-street-node2-20260728T123456Z.backup`. The names sort
+/// chronologically.
 pub fn file_name(owner: &str, wall: u64) -> String {
     let time: String = rfc3339(wall).chars().take(19).filter(|c| !"-:".contains(*c)).collect();
     format!("{owner}-{time}Z.backup")

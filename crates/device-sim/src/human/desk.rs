@@ -1,4 +1,4 @@
-//! State shared by the tablet's page and the session: the current task, the person's answers, and whether the person is present.
+//! State shared by the tablet's page and the session: the current task, the person's responses, and whether the person is present.
 //!
 //! The person is considered present while the page polls, and gets tasks only while present. Nothing here sends messages or reads a clock.
 //! The session decides which tasks may start and when they are over.
@@ -11,12 +11,12 @@ use brigade_device::session::OpenTask;
 use brigade_device::{DeviceEvent, End};
 use brigade_protocol::{Action, Attempt, Id, Millis, TaskStart, TaskState, Verdict};
 
-/// Time without a poll after which the person is considered away, because the page was closed or the tablet is off.
+/// If the page does not poll for this long, the person is considered away: the page was closed or the tablet is off.
 pub const AWAY_MS: Millis = 8_000;
-/// Number of consecutive unanswered tasks after which the person is considered away, even if the page is still polling.
+/// The person is marked unresponsive after this many tasks in a row expire, even if the page is still polling.
 const UNANSWERED_MAX: u32 = 3;
 
-/// The person's answer about a task.
+/// The person's response to a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PersonAnswer {
     /// The person is starting the task.
@@ -29,13 +29,13 @@ pub enum PersonAnswer {
     Stopped,
 }
 
-/// Reason why an answer is refused. The tablet shows these texts, so they are full sentences.
+/// Reason for rejecting a response. The tablet shows these texts, so they are full sentences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// The task is over, or not in a state that allows this answer.
+    /// The task has ended, or this response is not valid in its current state.
     #[error("The task has changed. Check the tablet.")]
     NotNow,
-    /// The failure code does not belong to this action.
+    /// The failure code is not valid for this action.
     #[error("This reason does not fit the task. Choose another one.")]
     NoReason,
     /// An inspection needs a verdict, and other tasks must not have one.
@@ -43,7 +43,7 @@ pub enum Refused {
     NoVerdict,
 }
 
-/// Whether the person is available, according to their own choice and to the page's polls.
+/// The person's availability, based on whether they accept work and whether the page is polling.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Presence {
     /// The person does not accept work.
@@ -83,7 +83,7 @@ pub struct Desk {
     pub presence: Presence,
     /// Connection status.
     pub light: Light,
-    /// True while the kitchen holds this device.
+    /// True while the device is on hold.
     pub is_held: bool,
     /// Task that is waiting for the person or in progress.
     pub task: Option<OpenTask>,
@@ -91,7 +91,7 @@ pub struct Desk {
     pub stops: bool,
     /// Pizza in the person's hands.
     pub hands: Option<Id>,
-    /// Result of the last task, for the person.
+    /// Result of the last task, as shown on the tablet.
     pub last: Option<String>,
     begins: Vec<Attempt>,
     events: Vec<DeviceEvent>,
@@ -99,7 +99,7 @@ pub struct Desk {
     seen_at: Option<Millis>,
 }
 
-/// Shared access to the tablet's state. Changes are numbered, so that the page can wait for the next one.
+/// Shared access to the tablet's state. Each change increments a revision number, which the page uses for long polling.
 #[derive(Debug, Default)]
 pub struct Shared {
     desk: Mutex<Desk>,
@@ -107,13 +107,13 @@ pub struct Shared {
 }
 
 impl Shared {
-    /// Returns the number of the last change, and a copy of the tablet's state.
+    /// Returns the current revision and a copy of the tablet's state.
     pub fn look(&self) -> (u64, Desk) {
         let desk = self.lock();
         (*self.changes.borrow(), desk.clone())
     }
 
-    /// Changes the tablet's state. Wakes waiting pages if there is something new to show.
+    /// Applies `change` to the tablet's state. Wakes waiting pages if there is something new to show.
     pub fn change<T>(&self, change: impl FnOnce(&mut Desk) -> T) -> T {
         let mut desk = self.lock();
         let before = desk.clone();
@@ -125,7 +125,7 @@ impl Shared {
         result
     }
 
-    /// Returns a receiver for the number of the last change.
+    /// Subscribes to revision changes.
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.changes.subscribe()
     }
@@ -135,7 +135,7 @@ impl Shared {
     }
 }
 
-/// Methods for the page.
+/// Methods called by the HTTP handlers.
 impl Desk {
     /// Records that the page has polled, which means that the person is present.
     pub fn record_poll(&mut self, now: Millis) {
@@ -159,7 +159,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Applies the person's answer. Refuses it if it is for another attempt.
+    /// Applies the person's response. Fails if `attempt` is not the current attempt.
     pub fn apply_answer(&mut self, attempt: &Attempt, word: PersonAnswer) -> Result<(), Refused> {
         let task = self.task.as_ref().filter(|task| task.order.attempt == *attempt).ok_or(Refused::NotNow)?;
         let (order, is_waiting) = (task.order.clone(), task.state == TaskState::Waiting);
@@ -223,7 +223,7 @@ impl Desk {
     }
 }
 
-/// Methods for the session.
+/// Methods called on behalf of the session.
 impl Desk {
     /// Advances time. If the page has not polled for too long, the person is considered away.
     pub fn pass_time(&mut self, now: Millis) {
@@ -255,7 +255,7 @@ impl Desk {
         self.stops = self.task.as_ref().is_some_and(|task| task.order.attempt == *attempt);
     }
 
-    /// Updates the displayed task. If the previous task has disappeared without an answer from the person, it has timed out or has been
+    /// Updates the displayed task. If the previous task has disappeared without a response from the person, it has timed out or has been
     /// cancelled.
     pub fn show_task(&mut self, open: Option<OpenTask>) {
         // Returns true if the person has just ended this task, but the session has not processed the event yet.
@@ -276,7 +276,7 @@ impl Desk {
         self.task = open;
     }
 
-    /// Counts a task that expired unanswered. After several in a row, the person is considered away.
+    /// Counts a task that expired unanswered. After several in a row, the person is marked unresponsive.
     pub fn expired(&mut self, attempt: &Attempt) {
         if self.begins.contains(attempt) {
             return;

@@ -1,8 +1,7 @@
 //! A device of kind `human`: a person with a tablet. It runs the same MQTT session as other devices, and serves the tablet's page.
 //!
 //! The session applies the protocol's rules, as for robots, with two differences. A task starts only when the person starts it
-//! (`Status::begins`), and the person is considered present only while the page is polling (`desk`). docs/operate/pages.md explains how to
-//! set this up.
+//! (`Status::begins`), and the person is considered present only while the page is polling (`desk`). See docs/operate/pages.md for setup.
 
 mod desk;
 mod page;

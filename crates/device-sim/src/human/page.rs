@@ -1,7 +1,8 @@
-//! The tablet's page and its HTTP API: the tablet's state as JSON with long polling, and the person's answers. It serves only one device.
+//! Serves the tablet page and its HTTP API for a single device. The page long-polls for its state as JSON, and posts the person's
+//! responses.
 //!
-//! Requests need the token, if one is set. Two checks protect against requests from other websites. The page must be opened by IP address
-//! or by an allowed name, which prevents DNS rebinding. Answers must be JSON, which an HTML form can't send.
+//! Requests need the token, if one is set. Two checks protect against cross-site requests. The page must be opened by IP address or by an
+//! allowed name, which prevents DNS rebinding. Request bodies must be JSON, which an HTML form can't send.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +23,7 @@ use brigade_net::secret;
 use brigade_protocol::{Attempt, Id, Verdict};
 use brigade_web::{parse_json, problems};
 
-/// Maximum time for which a request waits for a change. It must be shorter than `AWAY_MS`.
+/// Long-poll timeout. Must be shorter than `AWAY_MS`.
 const WAIT_MAX: Duration = Duration::from_secs(3);
 /// Maximum size of a request body, in bytes.
 const BODY_MAX: usize = 4_096;
@@ -31,11 +32,11 @@ const POLICY: &str = "default-src 'none'; img-src data:; style-src 'self'; scrip
 problems! {
     /// The token is missing or wrong.
     Unauthenticated = 401 "unauthenticated" "Authentication required",
-    /// The request comes from another website's page.
+    /// The request is cross-origin.
     ForeignOrigin = 403 "foreign-origin" "Foreign origin",
     /// The path does not exist.
     UnknownRoute = 404 "unknown-route" "Unknown route",
-    /// The task's state does not allow this answer.
+    /// The response is not valid in the task's current state.
     NotNow = 409 "not-now" "Answer not expected",
     /// The page was opened under a host name that is not allowed.
     ForeignName = 421 "foreign-name" "Unknown host name",
@@ -70,7 +71,6 @@ impl PageAccess {
 #[derive(Clone)]
 pub struct Tablet {
     pub desk: Arc<Shared>,
-    /// Identity of the device.
     pub identity: Identity,
     pub doors: Arc<PageAccess>,
 }
@@ -95,7 +95,7 @@ pub fn router(tablet: Tablet) -> Router {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct DeskQuery {
-    /// Number of the last change that the page has seen.
+    /// Latest revision that the page has seen.
     #[serde(default)]
     after: Option<u64>,
 }
@@ -127,7 +127,7 @@ async fn presence(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes)
     }
 }
 
-/// Kind of answer about a task.
+/// Kind of response to a task.
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum AnswerKind {
@@ -151,7 +151,7 @@ struct WordBody {
     detail: String,
 }
 
-/// Handles an answer about a task. A repeated answer is refused, because the task's state has changed.
+/// Handles the person's response to a task. A duplicate is rejected, because the task's state has already changed.
 async fn word(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) -> Response {
     let said = match parse_json::<WordBody>(&headers, &body) {
         Ok(said) => said,
@@ -196,7 +196,7 @@ impl Tablet {
     }
 }
 
-/// Rejects requests with an unknown host name, and changes requested by other websites. Adds security headers to responses.
+/// Rejects requests with an unknown host name, and cross-origin writes. Adds security headers to responses.
 async fn check_origin(State(tablet): State<Tablet>, request: Request, next: Next) -> Response {
     if let Err(refused) = admit(request.headers(), request.method().is_safe(), &tablet.doors.names) {
         return refused.into_response();
@@ -209,7 +209,7 @@ async fn check_origin(State(tablet): State<Tablet>, request: Request, next: Next
     response
 }
 
-/// Checks the Host header, and for changes also the Origin header.
+/// Checks the Host header and, for state-changing requests, the Origin header.
 fn admit(headers: &HeaderMap, is_safe: bool, names: &[String]) -> Result<(), Problem> {
     let text = |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok());
     let host = text(header::HOST).unwrap_or_default();

@@ -9,8 +9,8 @@ use brigade_device::session::{Notice, Session};
 use brigade_device::{Device, DeviceEvent, End, Status};
 use brigade_protocol::{Attempt, Facts, Fault, Hold, Id, Lane, Level, Millis, Mode, TaskStart, TaskState};
 
-/// Number of heartbeat intervals without a response after which the controllers are considered unreachable.
-const DARK_AFTER: Millis = 3;
+/// The controllers are considered unreachable after this many heartbeat intervals without a response.
+const MISSED_HEARTBEATS_MAX: Millis = 3;
 
 pub struct Person {
     /// Station at which the person works.
@@ -86,7 +86,7 @@ impl Device for Person {
         let mut open: Vec<_> = session.open_tasks().collect();
         // Show a task in progress before waiting tasks.
         open.sort_by_key(|task| task.state == TaskState::Waiting);
-        let patience_ms = DARK_AFTER * session.heartbeat_ms();
+        let patience_ms = MISSED_HEARTBEATS_MAX * session.heartbeat_ms();
         let answered = session.answered_at().is_some_and(|at| now < at.saturating_add(patience_ms));
         let light = match (session.is_connected(), answered) {
             (true, true) => Light::Kitchen,

@@ -33,7 +33,7 @@ pub struct Reason {
 const DROPPED: Reason = Reason { code: "DROPPED", text: "I dropped it", empties: true };
 /// The pizza is still there, but can't be used.
 const SPOILT: Reason = Reason { code: "SPOILT", text: "It is ruined", empties: false };
-/// Something needed is missing, so no pizza was made.
+/// A required item is missing, so no pizza was made.
 const MISSING: Reason = Reason { code: "MISSING", text: "Something is missing", empties: true };
 /// The destination is occupied.
 const BLOCKED: Reason = Reason { code: "BLOCKED", text: "The way is blocked", empties: false };

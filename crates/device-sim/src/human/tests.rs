@@ -172,7 +172,7 @@ fn person_starts_and_ends_task() {
 }
 
 #[test]
-fn start_of_cancelled_task_does_not_start_next_task() {
+fn pending_start_does_not_carry_over_after_cancellation() {
     let mut bench = Bench::at_work(Station::AfterOven);
     bench.instruct("t1", Action::Unload);
     bench.sent.clear();
@@ -191,7 +191,7 @@ fn start_of_cancelled_task_does_not_start_next_task() {
 }
 
 #[test]
-fn person_is_marked_away_and_tasks_expire_after_page_is_closed() {
+fn closing_page_marks_person_away_and_expires_tasks() {
     assert_eq!(Bench::at(Station::AfterOven).mode(), Mode::Manual, "the person is away until they accept work");
     let mut bench = Bench::at_work(Station::AfterOven);
     assert_eq!(bench.mode(), Mode::Automatic);
@@ -304,7 +304,7 @@ fn person_can_report_empty_hands_only_between_tasks() {
 }
 
 #[test]
-fn polling_page_and_starting_task_do_not_change_published_state() {
+fn polls_and_pending_starts_leave_published_state_unchanged() {
     let mut bench = Bench::at_work(Station::AfterOven);
     bench.instruct("t1", Action::Unload);
     let (rev, change) = (bench.session.state().rev, bench.person.desk.look().0);

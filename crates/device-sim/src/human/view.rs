@@ -17,7 +17,7 @@ pub struct Identity {
 /// All data shown on the page.
 #[derive(Debug, Serialize)]
 pub struct View {
-    /// Number of the last change. A request that passes it as `after` waits for the next change.
+    /// Current revision. Pass it as `after` to wait for the next change.
     change: u64,
     #[serde(flatten)]
     identity: Identity,
@@ -27,7 +27,7 @@ pub struct View {
     unanswered: bool,
     /// Connection status.
     light: Light,
-    /// True while the kitchen holds this device.
+    /// True while the device is on hold.
     held: bool,
     /// Pizza in the person's hands.
     hands: Option<String>,
@@ -99,7 +99,7 @@ impl TaskView {
     }
 }
 
-/// Returns the place that the pizza comes from and the place that it goes to. For an inspection, returns the station and the stage to inspect.
+/// Returns the pizza's source and destination. For an inspection, returns the station and the stage to inspect.
 fn endpoints(order: &TaskStart, action: Option<Action>) -> (String, String) {
     let params = &order.params;
     let slot = params.slot.map_or(String::new(), |slot| format!(", slot {slot}"));

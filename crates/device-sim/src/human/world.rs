@@ -1,6 +1,7 @@
-//! Publishes a person's actions to the world of the simulated devices, on `brigade-sim/v1/{kitchen}/world`. Used for trials without hardware.
+//! Publishes a person's actions to the world of the simulated devices, on `brigade-sim/v1/{kitchen}/world`. Used for trials without
+//! hardware.
 //!
-//! This topic replaces the physical world and is not part of the device protocol. In a real kitchen, this code is not used.
+//! This topic stands in for the physical world and is not part of the device protocol. In a real kitchen, this code is not used.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use brigade_protocol::{Action, Id, TaskStart};
 
 /// Maximum number of queued actions. A person can't perform more than this while a connection is being opened.
 const WAITING_MAX: usize = 64;
-const GOODBYE: Duration = Duration::from_millis(500);
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The person's hands in the simulated world.
 pub struct Hands {
@@ -92,7 +93,7 @@ async fn publish_actions(
             let Ok(client) = Client::connect(options) else { continue };
             let publication = Publication::new(topic.clone(), text.clone(), Qos::AtLeastOnce);
             let is_published = client.publisher.publish_acknowledged(publication).await.is_ok();
-            client.close(GOODBYE).await;
+            client.close(CLOSE_TIMEOUT).await;
             if is_published {
                 break;
             }

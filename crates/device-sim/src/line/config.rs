@@ -28,7 +28,7 @@ pub struct Line {
     /// Heartbeat interval, in milliseconds.
     #[serde(default = "hb_ms_default")]
     pub hb_ms: Millis,
-    /// Time after the end of the last lease within which a task accepted with `after` may still start, in milliseconds. Default: 10,000.
+    /// Grace period for starting a task accepted with `after` once its last lease has expired, in milliseconds. Default: 10,000.
     #[serde(default)]
     pub orphan_ms: Option<Millis>,
     /// Seed for the devices' random behaviour, such as wrong verdicts.
@@ -56,7 +56,7 @@ pub struct DeviceLine {
     /// The device's password for the brokers, if they require one. The user name is the device's ID.
     #[serde(default)]
     pub key: Option<String>,
-    /// Simulated faults.
+    /// Fault injection settings.
     #[serde(default)]
     pub faults: Faults,
 }
@@ -73,10 +73,10 @@ fn lanes_default() -> Vec<Lane> {
     vec![0]
 }
 
-/// Maximum length of an error explanation, in characters.
+/// Maximum length of an error message, in characters.
 const WHY_MAX: usize = 1_000;
 
-/// Reason why a line can't run.
+/// Error loading or starting a line.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// The file can't be read.

@@ -18,7 +18,7 @@ use brigade_history::DeviceFact;
 use brigade_net::tls::Dialer;
 use brigade_protocol::{DeviceId, Facts, Id, Lane};
 
-/// A running line. Dropping it cuts the power of all devices.
+/// A running line. Dropping it powers off all devices.
 pub struct LineHandle {
     line: Line,
     dialer: Dialer,
@@ -74,7 +74,7 @@ impl LineHandle {
         self.line.devices.iter().map(|device| &device.id)
     }
 
-    /// Changes the simulated faults of a device. Returns false if the line has no such device.
+    /// Updates a device's fault injection settings. Returns false if the line has no such device.
     pub fn change_faults(&self, device: &DeviceId, change: impl FnOnce(&mut Faults)) -> bool {
         let knobs = self.knobs.get(device);
         if let Some(knobs) = knobs {

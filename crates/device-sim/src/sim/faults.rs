@@ -1,4 +1,4 @@
-//! Simulated faults of one device. They can be changed while the device is running.
+//! Fault injection for a simulated device. The settings can be changed while the device is running.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use brigade_device::runtime::LinkFaults;
 use brigade_protocol::Message;
 
-/// Faults of a device. All are off by default.
+/// Faults to inject into a device. All are off by default.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Faults {
@@ -28,7 +28,7 @@ pub struct Faults {
     pub fail: bool,
     /// Every state message is sent twice.
     pub double_report: bool,
-    /// Number of state messages that will be lost, starting with the next one.
+    /// Number of upcoming state messages to drop.
     pub lost_reports: u32,
     /// Camera: percentage of good steps that are judged FAIL.
     pub wrong_verdict_pct: u8,
@@ -57,22 +57,21 @@ impl Default for Faults {
     }
 }
 
-/// Shared handle to the faults of one device.
+/// Shared handle to a device's fault injection settings.
 #[derive(Clone, Debug, Default)]
 pub struct FaultHandle(Arc<Mutex<Faults>>);
 
 impl FaultHandle {
-    /// Creates a handle with these faults.
     pub fn new(faults: Faults) -> Self {
         Self(Arc::new(Mutex::new(faults)))
     }
 
-    /// Returns a copy of the current faults.
+    /// Returns a copy of the current fault injection settings.
     pub fn get(&self) -> Faults {
         self.0.lock().clone()
     }
 
-    /// Changes the faults.
+    /// Updates the fault injection settings.
     pub fn change(&self, change: impl FnOnce(&mut Faults)) {
         change(&mut self.0.lock());
     }

@@ -1,7 +1,7 @@
 //! Other manufacturers' robots in a simulated kitchen. They publish their changes to the simulated world over MQTT, on
 //! `brigade-sim/v1/{kitchen}/world`.
 //!
-//! This topic replaces the physical world and is not part of the device protocol: a real robot moves real pizzas.
+//! This topic stands in for the physical world and is not part of the device protocol: a real robot moves real pizzas.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use brigade_mqtt::{Client, Event, Options, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Id, Lane};
 
-/// Time between attempts to connect.
+/// Delay between connection attempts.
 const BACK_OFF: Duration = Duration::from_millis(500);
 
-/// Action of a foreign robot.
+/// Action of a third-party robot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Deed {
@@ -57,10 +57,10 @@ pub struct ForeignFact {
     pub task: Option<Id>,
     #[serde(default)]
     pub att: Option<u32>,
-    /// Action, for `started`.
+    /// Action being started. Only used with `started`.
     #[serde(default)]
     pub act: Option<Id>,
-    /// Epoch of the instruction, for the record.
+    /// Epoch of the instruction, included in the recorded event.
     #[serde(default)]
     pub epoch: Option<u64>,
 }

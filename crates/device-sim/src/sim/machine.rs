@@ -13,9 +13,9 @@ use brigade_device::{Device, DeviceEvent, End, Status};
 use brigade_history::DeviceFact;
 use brigade_protocol::{Action, Attempt, DeviceId, Facts, Hold, Id, Lane, Millis, TaskStart, Verdict};
 
-/// Interval at which sensors are read, in milliseconds.
+/// Sensor polling interval, in milliseconds.
 const SENSE_MS: Millis = 20;
-/// Maximum number of attempts for which the epoch is remembered.
+/// Maximum number of entries in `Machine::epochs`.
 const EPOCHS_MAX: usize = 1_024;
 
 /// Configuration of a simulated machine.
@@ -24,9 +24,9 @@ pub struct MachineOptions {
     pub id: DeviceId,
     /// Identity and capabilities of the machine.
     pub facts: Facts,
-    /// Boot ID for the record. The runtime uses the same ID.
+    /// Boot ID included in recorded events. The runtime uses the same ID.
     pub boot: u64,
-    /// Simulated faults of the machine.
+    /// Fault injection settings.
     pub knobs: FaultHandle,
     /// Seed for the machine's random behaviour.
     pub seed: u64,
@@ -44,7 +44,7 @@ pub struct Machine {
     events: Vec<DeviceEvent>,
     is_held: bool,
     polled_at: Millis,
-    /// Epoch of the instruction for each attempt, for the record.
+    /// Epoch of the instruction for each attempt, included in recorded events.
     epochs: BTreeMap<Attempt, u64>,
 }
 
@@ -375,7 +375,7 @@ fn slot_of(order: &TaskStart) -> Option<Place> {
     Some(Place::new(order.params.oven.clone()?, order.params.slot?))
 }
 
-/// Returns the place on a shelf that an instruction specifies. Default: the first place on the shelf `shelf`.
+/// Returns the shelf slot that an instruction specifies. Defaults to slot 0 of the shelf named `shelf`.
 fn shelf_of(order: &TaskStart) -> Place {
     let shelf = order.params.shelf.clone().or_else(|| "shelf".parse().ok());
     Place::new(shelf.expect("shelf is a valid ID"), order.params.slot.unwrap_or(0))

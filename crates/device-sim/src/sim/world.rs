@@ -71,7 +71,7 @@ pub struct World {
 }
 
 impl World {
-    /// Creates an empty kitchen.
+    /// Creates an empty world.
     pub fn new(record: Record) -> Self {
         Self { contents: Mutex::default(), record }
     }

@@ -1,4 +1,4 @@
-//! Hold and resume. A hold comes from an instruction, from `all/cmd` for the zone, or from the lease.
+//! Tracks whether the device is on hold. A hold can come from an instruction, a zone-wide `all/cmd`, or a lease.
 
 use brigade_protocol::{Millis, ZoneOp};
 
@@ -37,14 +37,14 @@ impl Holding {
         let is_held = op == ZoneOp::Hold;
         self.change(|holding| {
             holding.by_zone = is_held;
-            // The last lease may still contain the zone's old hold. Clear it, so that a resume takes effect immediately and not only with
-            // the next lease.
+            // The last lease may still contain the zone's old hold. Clear it, so that a resume takes effect immediately instead of
+            // waiting for the next lease.
             holding.by_lease &= is_held;
         })
     }
 
     /// Applies the `held` flag of a lease. If the flag is false, this also ends an earlier hold by `all/cmd`, because the resume may have
-    /// been lost. The lease must answer a heartbeat that was sent after the hold arrived.
+    /// been lost. This applies only if the lease's heartbeat was sent after the hold arrived.
     pub(super) fn apply_lease_hold(&mut self, is_held: bool, sent_at: Millis) -> Option<bool> {
         self.change(|holding| {
             holding.by_lease = is_held;

@@ -27,7 +27,7 @@ impl Session {
             return self.record_result(now, cmd.id, attempt, CommandResult::StaleEpoch);
         }
         if self.memory.knows(cmd.id) || self.tasks.knows(cmd.id) {
-            // The controller repeated the instruction because it did not receive the result. Publish the state again, and do nothing else.
+            // The controller resent the instruction because it missed the result. Just republish the state.
             return self.publish_state_again();
         }
         match self.carry_out(now, &cmd) {
@@ -140,7 +140,7 @@ impl Session {
         }
     }
 
-    /// Returns the reason for refusal if the lane's content does not suit the task. Delayed tasks are checked when they start.
+    /// Returns a refusal if the lane's contents are incompatible with the task. Delayed tasks are checked when they start.
     fn refusal_for_content(&self, task: &TaskStart, action: Action, is_delayed: bool) -> Option<CommandResult> {
         let holds = self.tasks.named(&self.status.holds);
         let is_empty = !holds.iter().any(|hold| hold.lane == task.lane);

@@ -8,11 +8,11 @@ use brigade_protocol::{Attempt, CommandResult, InstructionId, InstructionResult,
 
 /// Maximum number of results in `state`.
 const RESULTS_MAX: usize = 32;
-/// Minimum time for which an ID is remembered, in milliseconds.
+/// Minimum retention time for an ID, in milliseconds.
 const REMEMBERED_MS: Millis = 10_000;
-/// Minimum number of IDs that are remembered, whatever their age.
+/// Minimum number of IDs to retain, regardless of age.
 const REMEMBERED_MIN: usize = 512;
-/// Maximum number of IDs, whatever their age, so that a flood of messages can't exhaust the memory.
+/// Hard limit on retained IDs, regardless of age, so that a flood of messages can't exhaust memory.
 const REMEMBERED_MAX: usize = 8_192;
 
 /// Instructions, attempts and results that the device remembers.

@@ -81,13 +81,13 @@ impl Session {
         }
     }
 
-    /// Returns the will for the next connection (rule 1). Call this method once before each connection attempt.
+    /// Returns the MQTT last will for the next connection (rule 1). Call this method once before each connection attempt.
     pub fn next_will(&mut self) -> Conn {
         self.connection += 1;
         self.conn(ConnState::Lost)
     }
 
-    /// Returns the message to publish before closing the connection on purpose.
+    /// Returns the message to publish before a graceful disconnect.
     pub fn goodbye_message(&self) -> Conn {
         self.conn(ConnState::Offline)
     }
@@ -112,8 +112,8 @@ impl Session {
     /// Handles a raw message. Malformed messages are counted. If a malformed instruction has a readable ID, it is also refused.
     pub fn receive_bytes(&mut self, now: Millis, leaf: Leaf, is_retained: bool, bytes: &[u8]) -> Vec<Output> {
         match Message::decode(leaf, bytes) {
-            // Retained messages may be outdated, so they are ignored. The leader announcement is an exception: epochs never decrease, so an
-            // outdated one does no harm.
+            // Retained messages may be stale, so they are ignored. The leader announcement is an exception: epochs never decrease, so a
+            // stale one is harmless.
             Ok(message) if !is_retained || leaf == Leaf::Leader => self.receive(now, message),
             Ok(_) => Vec::new(),
             Err(_) => {
@@ -261,7 +261,7 @@ impl Session {
         }
     }
 
-    /// Rules 2 and 4: a higher epoch invalidates all leases with a lower one, and the device immediately requests a new lease.
+    /// Rules 2 and 4: a higher epoch invalidates all leases from earlier epochs, and the device immediately requests a new lease.
     fn see_epoch(&mut self, now: Millis, epoch: Epoch) {
         if epoch > self.fence {
             self.fence = epoch;

@@ -7,11 +7,11 @@ use brigade_protocol::{Attempt, CommandResult, Epoch, InstructionId, Lane, Messa
 pub enum Output {
     /// Publish this message on the device's topic, with the QoS and retain flag of its leaf.
     Publish(Message),
-    /// Start this task immediately, because the lease that allows the start may end soon.
+    /// Start this task immediately, because its start lease may be about to expire.
     Start(TaskStart),
     /// Stop this task safely.
     Stop(Attempt),
-    /// True: pause all work that can be paused. False: resume it.
+    /// Pause all pausable work if true, or resume it if false.
     Hold(bool),
     /// Oven: the pizza in this slot is overdue; call `Device::on_overdue`.
     Overdue(Lane),
@@ -21,7 +21,7 @@ pub enum Output {
     Selftest,
     /// Brokers announced by the controller in charge.
     Brokers(Vec<String>),
-    /// No controller is answering heartbeats: connect to the next broker after a random delay of 0 to 1 s.
+    /// No controller is responding to heartbeats: connect to the next broker after a random delay of 0 to 1 s.
     NextBroker,
     /// A decision to log or display.
     Notice(Notice),
@@ -53,11 +53,11 @@ pub enum Notice {
         /// The new highest epoch.
         epoch: Epoch,
     },
-    /// A start lease arrived that lists at least one instruction, or that omits a waiting one.
+    /// A start lease arrived. Reported only if it lists at least one instruction or omits a waiting one.
     Leased {
         /// Epoch of the tenure in which the lease was granted.
         epoch: Epoch,
-        /// End of the lease.
+        /// Expiry time of the lease.
         until: Millis,
         /// Instructions that the device is allowed to start.
         open: Vec<InstructionId>,

@@ -1,25 +1,25 @@
-//! Heartbeats and the leases that answer them (rules 4 and 8).
+//! Schedules heartbeats and matches them with the leases sent in response (rules 4 and 8).
 
 use std::collections::VecDeque;
 
 use brigade_protocol::{Heartbeat, Lease, Millis};
 
-/// Number of heartbeats whose sending times are remembered. A device never sends more than this within one lease.
+/// Number of heartbeat send times to keep. A device never sends more heartbeats than this within one lease period.
 const REMEMBERED_MAX: usize = 64;
-/// Number of consecutive unanswered heartbeats after which the device switches to the next broker.
+/// The device switches to the next broker after this many consecutive unanswered heartbeats.
 const UNANSWERED_MAX: u32 = 3;
 
-/// When heartbeats were sent, and which of them have been answered.
+/// Tracks sent heartbeats and their responses.
 #[derive(Debug)]
 pub(super) struct Pulse {
     interval_ms: Millis,
     seq: u64,
     sent: VecDeque<(u64, Millis)>,
     next_at: Millis,
-    /// Number of consecutive regular heartbeats that have not been answered. Additional heartbeats don't count: several of them can be sent
-    /// within a millisecond, before the controller has had time to answer.
+    /// Number of consecutive periodic heartbeats without a response. On-demand heartbeats don't count: several can be sent within a
+    /// millisecond, before the controller has had time to respond.
     unanswered: u32,
-    /// Sequence number of the latest answered heartbeat. Leases for earlier heartbeats are outdated.
+    /// Sequence number of the latest answered heartbeat. Leases for earlier heartbeats are stale.
     answered_seq: u64,
     /// Time at which the last lease arrived.
     answered_at: Option<Millis>,
@@ -75,8 +75,7 @@ impl Pulse {
         Heartbeat { boot, seq: self.seq, rev, up_ms }
     }
 
-    /// Handles a lease, which answers a heartbeat. Returns the time at which that heartbeat was sent, or None if the lease is outdated or
-    /// has already ended.
+    /// Handles a lease sent in response to a heartbeat. Returns the heartbeat's send time, or None if the lease is stale or has expired.
     pub(super) fn answered(&mut self, now: Millis, lease: &Lease) -> Option<Millis> {
         let (_, sent_at) = *self.sent.iter().find(|(seq, _)| *seq == lease.seq)?;
         if lease.seq < self.answered_seq {

@@ -1,4 +1,4 @@
-//! A read-only view of a session for displays, such as the tablet of a person who does a robot's work. No decision depends on this view.
+//! A read-only view of a session for user interfaces, such as the tablet page. No protocol decision depends on this view.
 
 use super::Session;
 use brigade_protocol::{Millis, TaskStart, TaskState};

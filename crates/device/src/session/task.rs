@@ -21,7 +21,7 @@ pub(super) struct Task {
     pub(super) expires_at: Millis,
     /// False while the task is waiting for its slot to be loaded.
     pub(super) is_loaded: bool,
-    /// End of the last lease, if it listed this task. The task may start until this time.
+    /// Expiry time of the latest lease, if it listed this task. The task may start until this time.
     pub(super) named_until: Option<Millis>,
     pub(super) began_at: Option<Millis>,
     pub(super) ended_at: Option<Millis>,
@@ -35,7 +35,7 @@ impl Task {
         Self { expires_at, max_ms, order: Some(order), ..Self::named(now, id, attempt, TaskState::Waiting) }
     }
 
-    /// Creates a task of which only the attempt is known.
+    /// Creates a placeholder task from just an attempt ID.
     pub(super) fn named(now: Millis, id: InstructionId, attempt: Attempt, state: TaskState) -> Self {
         Self {
             ids: vec![id],
@@ -108,8 +108,8 @@ impl Task {
     }
 }
 
-/// Returns true if the lane's content suits the action. Prep and unload need an empty lane; load, bake, finish and shelve need the task's
-/// pizza.
+/// Returns true if the lane's contents are compatible with the action. Prep and unload need an empty lane; load, bake, finish and shelve
+/// need the task's pizza.
 pub(super) fn fits(facts: &Facts, order: &TaskStart, holds: &[Hold]) -> bool {
     let held = holds.iter().find(|hold| hold.lane == order.lane);
     let is_this_pizza = held.is_some_and(|hold| hold.pizza.as_ref() == Some(&order.pizza));

@@ -9,7 +9,7 @@ use brigade_protocol::{
     Action, After, Attempt, Facts, Hold, Id, InstructionId, Lane, Lease, Millis, TaskLine, TaskStart, TaskState,
 };
 
-/// Maximum number of ended tasks per lane that have not been acknowledged yet (rule 7).
+/// Maximum number of ended but unacknowledged tasks per lane (rule 7). Also caps open tasks per lane and instruction IDs per task.
 pub(super) const UNACKNOWLEDGED_MAX: usize = 8;
 /// Maximum number of tasks a device remembers. This limits the size of `state`.
 pub(super) const TASKS_MAX: usize = 64;
@@ -79,7 +79,7 @@ impl Tasks {
         self.tasks.push(Task::named(now, id, attempt, TaskState::Cancelled));
     }
 
-    /// Returns true if this attempt is known. In that case, also records that this instruction requested it.
+    /// Returns true if this attempt is known. If so, also associates instruction `id` with its task.
     pub(super) fn is_known(&mut self, id: InstructionId, attempt: &Attempt) -> bool {
         let Some(task) = self.tasks.iter_mut().find(|task| task.attempt == *attempt) else { return false };
         if !task.ids.contains(&id) && task.ids.len() < UNACKNOWLEDGED_MAX {
@@ -93,7 +93,7 @@ impl Tasks {
         self.tasks.iter().any(|task| task.ids.contains(&id))
     }
 
-    /// Cancels the task if it is waiting. Returns the state in which it was found.
+    /// Cancels the task if it is waiting. Returns its previous state.
     pub(super) fn cancel(&mut self, attempt: &Attempt) -> Found {
         let Some(task) = self.tasks.iter_mut().find(|task| task.attempt == *attempt) else { return Found::Unknown };
         match task.state {
@@ -140,8 +140,8 @@ impl Tasks {
         self.tasks.len() >= TASKS_MAX
     }
 
-    /// Applies a lease. The waiting tasks that it lists may start until it ends; all other tasks may not start. Returns true if the lease
-    /// omits a waiting task.
+    /// Applies a lease. The waiting tasks that it lists may start until it expires, and no others. Returns true if the lease omits a
+    /// waiting task.
     pub(super) fn apply_lease(&mut self, lease: &Lease, sent_at: Millis) -> bool {
         let mut left_out = false;
         for task in self.tasks.iter_mut().filter(|task| task.state == TaskState::Waiting) {
@@ -174,7 +174,7 @@ impl Tasks {
 
     fn may_start(&self, task: &Task, now: Millis, facts: &Facts, holds: &[Hold]) -> bool {
         let Some(order) = task.order.as_ref().filter(|_| task.state == TaskState::Waiting) else { return false };
-        // Rule 8: tasks accepted with `after` may still start during the `orphan_ms` after their lease has ended. Other tasks may not.
+        // Rule 8: tasks accepted with `after` may still start up to `orphan_ms` after their lease expires. Other tasks may not.
         let grace_ms = if order.after.is_some() { facts.orphan_ms } else { 0 };
         let is_named = task.named_until.is_some_and(|until| now < until.saturating_add(grace_ms));
         let lane_moves = |other: &Task| {
@@ -214,7 +214,7 @@ impl Tasks {
     /// Returns the time at which the next waiting task expires or becomes due.
     pub(super) fn next_due(&self, now: Millis) -> Option<Millis> {
         let waiting = self.tasks.iter().filter(|task| task.state == TaskState::Waiting);
-        // A task that is already due is not waiting for a certain time, but for a message or for its lane.
+        // A task that is already due needs no start timer: it is waiting for a message or for its lane.
         let due_at = |task: &Task| task.delayed_until().filter(|at| *at > now);
         waiting.flat_map(|task| [Some(task.expires_at), due_at(task)]).flatten().min()
     }
@@ -273,13 +273,13 @@ impl Tasks {
         self.names.retain(|lane, _| self.occupied.contains(lane));
     }
 
-    /// Returns the content of each lane, with the IDs of pizzas that an oven's sensor can't identify.
+    /// Returns the contents of each lane, filling in the pizza IDs that an oven's sensor can't provide.
     pub(super) fn named(&self, holds: &[Hold]) -> Vec<Hold> {
         let name = |hold: &Hold| hold.pizza.clone().or_else(|| self.names.get(&hold.lane).cloned());
         holds.iter().map(|hold| Hold { lane: hold.lane, pizza: name(hold) }).collect()
     }
 
-    /// Returns the tasks that have not ended, for displays.
+    /// Returns the open tasks, for display.
     pub(super) fn open(&self) -> impl Iterator<Item = OpenTask> {
         let open = |task: &Task| {
             let ends_at = if task.state == TaskState::Waiting { Some(task.expires_at) } else { task.watchdog_at() };

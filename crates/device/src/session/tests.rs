@@ -179,7 +179,7 @@ use DeviceKind::{AfterOven, BeforeOven, Camera, Oven};
 // Rule 1
 
 #[test]
-fn device_publishes_conn_facts_heartbeat_and_state_after_connecting() {
+fn connecting_publishes_conn_facts_heartbeat_and_state() {
     let mut session = Session::new(0, BOOT, facts_of(BeforeOven, vec![0], 100, 1_000), Status::default());
     let will = session.next_will();
     let leaves: Vec<Leaf> = session
@@ -206,7 +206,7 @@ fn retained_instruction_is_ignored() {
 // Rule 2
 
 #[test]
-fn instruction_refused_as_stale_can_be_sent_again() {
+fn instruction_refused_as_stale_can_be_retried() {
     let mut bench = Bench::new(BeforeOven);
     let op = || Op::TaskStart(task("t", Action::Prep));
     let id = InstructionId { index: 5, n: 0 };
@@ -221,7 +221,7 @@ fn instruction_refused_as_stale_can_be_sent_again() {
 }
 
 #[test]
-fn fence_is_highest_epoch_received_in_any_message() {
+fn fence_tracks_highest_epoch_from_any_message() {
     let mut bench = Bench::new(BeforeOven);
     let leader = |epoch, st| Leader { epoch: Epoch(epoch), node: 1, st, brokers: vec![] };
     bench.hear(leader(200, LeaderState::Up));
@@ -234,7 +234,7 @@ fn fence_is_highest_epoch_received_in_any_message() {
 }
 
 #[test]
-fn device_only_publishes_its_state_again_after_repeated_instruction() {
+fn duplicate_instruction_only_republishes_state() {
     let mut bench = Bench::running(BeforeOven, task("t", Action::Prep));
     let (rev, states) = (bench.session.state().rev, bench.states);
     bench.next -= 1;
@@ -243,7 +243,7 @@ fn device_only_publishes_its_state_again_after_repeated_instruction() {
 }
 
 #[test]
-fn device_publishes_one_new_state_after_request_with_higher_epoch() {
+fn query_with_higher_epoch_publishes_state_exactly_once() {
     let mut bench = Bench::new(BeforeOven);
     for op in [Op::StateGet, Op::FactsGet] {
         bench.epoch = Epoch(bench.epoch.0 + 1);
@@ -273,7 +273,7 @@ fn attempt_cancelled_before_it_arrives_never_starts() {
 }
 
 #[test]
-fn outdated_hold_or_resume_is_ignored() {
+fn stale_hold_or_resume_is_ignored() {
     let mut bench = Bench::new(BeforeOven);
     let say = |bench: &mut Bench, n, idx, op| {
         let id = InstructionId { index: 90, n };
@@ -322,7 +322,7 @@ fn task_starts_only_if_lease_lists_it() {
 }
 
 #[test]
-fn lease_duration_is_measured_from_when_heartbeat_was_sent() {
+fn lease_is_measured_from_heartbeat_send_time() {
     let mut bench = Bench::new(BeforeOven);
     let id = bench.start(task("t", Action::Prep));
     let asked = bench.last_beat;
@@ -346,7 +346,7 @@ fn lease_with_wrong_epoch_boot_or_heartbeat_is_ignored() {
 }
 
 #[test]
-fn device_discards_lease_and_requests_new_one_after_higher_epoch() {
+fn higher_epoch_invalidates_lease_and_triggers_heartbeat() {
     let mut bench = Bench::new(AfterOven);
     let mut later = task("t", Action::Unload);
     later.after = Some(After::Delay { ms: 500 });
@@ -480,7 +480,7 @@ fn hold_pauses_tasks_but_not_bakes() {
 }
 
 #[test]
-fn zone_hold_ends_with_next_lease_if_resume_is_lost() {
+fn next_lease_clears_zone_hold_after_lost_resume() {
     let mut bench = Bench::new(BeforeOven);
     bench.pass(1_000);
     let before = bench.last_beat;
@@ -506,7 +506,7 @@ fn hold_for_another_zone_is_ignored() {
 // Rule 7
 
 #[test]
-fn ninth_task_is_refused_if_lane_has_eight_unacknowledged_tasks() {
+fn lane_allows_at_most_eight_unacknowledged_tasks() {
     let mut bench = Bench::new(Camera);
     let name = |n: usize| format!("t{n}");
     for n in 0..8 {
@@ -531,7 +531,7 @@ fn acknowledgement_of_running_task_is_refused() {
 // Rule 8
 
 #[test]
-fn delayed_task_starts_at_most_orphan_ms_after_end_of_lease() {
+fn delayed_task_starts_only_within_orphan_grace_period() {
     for (delay_ms, starts) in [(12_990, true), (13_010, false)] {
         let mut bench = Bench::new(AfterOven);
         let mut later = task("t", Action::Unload);
@@ -550,7 +550,7 @@ fn delayed_task_starts_at_most_orphan_ms_after_end_of_lease() {
 }
 
 #[test]
-fn late_lease_does_not_extend_deadline_for_starting() {
+fn late_lease_does_not_extend_start_deadline() {
     for (delay_ms, starts) in [(12_990, true), (13_010, false)] {
         let mut bench = Bench::new(AfterOven);
         let mut later = task("t", Action::Unload);
@@ -567,7 +567,7 @@ fn late_lease_does_not_extend_deadline_for_starting() {
 }
 
 #[test]
-fn task_without_start_condition_never_starts_after_end_of_lease() {
+fn unconditional_task_never_starts_after_lease_expires() {
     for (silence_ms, starts) in [(2_990, true), (3_010, false)] {
         let mut bench = Bench::new(BeforeOven);
         let id = bench.start(task("t", Action::Prep));
@@ -596,7 +596,7 @@ fn device_switches_broker_after_three_unanswered_heartbeats() {
 }
 
 #[test]
-fn additional_heartbeats_do_not_count_as_unanswered() {
+fn on_demand_heartbeats_do_not_count_as_unanswered() {
     let mut bench = Bench::new(Camera);
     for n in 0..6 {
         bench.start(task(&format!("t{n}"), Action::Inspect));
@@ -682,7 +682,7 @@ fn slot_occupied_at_power_up_is_overdue_immediately() {
 // Rule 10
 
 #[test]
-fn effect_of_cancellation_depends_on_cancel_class_of_action() {
+fn cancellation_respects_cancel_class() {
     let attempt = Attempt { id: id("t"), att: 1 };
     let mut prep = Bench::running(BeforeOven, task("t", Action::Prep));
     prep.cmd(Op::TaskCancel(attempt.clone()));
@@ -703,7 +703,7 @@ fn effect_of_cancellation_depends_on_cancel_class_of_action() {
 // Rule 11
 
 #[test]
-fn emergency_stop_is_reported_and_no_tasks_start_during_it() {
+fn emergency_stop_is_reported_and_blocks_task_starts() {
     let mut bench = Bench::new(BeforeOven);
     let id = bench.start(task("t", Action::Prep));
     bench.status.estop = true;
@@ -713,7 +713,7 @@ fn emergency_stop_is_reported_and_no_tasks_start_during_it() {
     assert!(bench.session.state().estop);
 }
 
-/// Parameters for one random message, as a hostile or broken controller could send it.
+/// Generates the parameters of an arbitrary message from a malicious or faulty controller.
 fn anything() -> impl Strategy<Value = (u8, u64, u64, u8, u64)> {
     (0..9u8, 0..4u64, 98..103u64, 0..4u8, 0..2_000u64)
 }
@@ -721,10 +721,10 @@ fn anything() -> impl Strategy<Value = (u8, u64, u64, u8, u64)> {
 proptest! {
     /// Invariant 5 and rule 3 hold for any sequence of messages.
     #[test]
-    fn task_starts_at_most_once_and_only_during_valid_lease(words in proptest::collection::vec(anything(), 0..80)) {
+    fn task_starts_at_most_once_and_requires_lease(words in proptest::collection::vec(anything(), 0..80)) {
         let mut bench = Bench::new(Camera);
         let mut starts = std::collections::BTreeSet::new();
-        // The heartbeat answered by the last lease in the current epoch, and the time at which that lease ends.
+        // Heartbeat sequence number and expiry time of the latest lease in the current epoch.
         let (mut named, mut beats): (Option<(u64, Millis)>, Vec<Millis>) = (None, vec![0; 400]);
         for (word, n, epoch, att, ms) in words {
             let fence = bench.session.fence();

@@ -1,4 +1,4 @@
-//! Messages from the main backend, and its state as known to the kitchen.
+//! Message types for the main backend, and the kitchen's view of the backend's state.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,9 +7,9 @@ use crate::ids::{Millis, OrderId, RecipeId};
 /// The backend's assignment of an order to this kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {
-    /// Number of the assignment. The backend counts an order's assignments across all kitchens.
+    /// Assignment number. It increases each time the backend assigns the order to any kitchen.
     pub number: u64,
-    /// Number of the outcome that announced the start of the order to the backend.
+    /// Sequence number of the outcome that announced the order's start to the backend.
     pub announced: Option<u64>,
     /// True if the backend has acknowledged the announcement. The order can then be started here, and the backend does not assign
     /// it to another kitchen.
@@ -23,21 +23,21 @@ impl Assignment {
     }
 }
 
-/// The backend's answer in one exchange, without the newly assigned orders. Each of those orders gets its own log entry, whose
-/// index becomes the order's number. Every part of the answer may arrive late or more than once.
+/// The backend's response in one exchange, excluding newly assigned orders. Each new order gets its own log entry, whose index
+/// becomes the order number. Any part of the response may be delayed or duplicated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackendAnswer {
     /// End of the assignment lease, in kitchen time. Backend orders can be started until then.
     pub lease_until: Millis,
-    /// The backend has stored the outcomes up to this number.
+    /// Highest outcome number that the backend has acknowledged.
     pub acknowledged: u64,
     /// The backend has stored the kitchen's logs up to this log index.
     pub logged: Option<u64>,
-    /// Orders that the backend took back, with their assignment numbers.
+    /// Revoked orders, with their assignment numbers.
     pub revoked: Vec<(OrderId, u64)>,
     /// Orders that the client cancelled, with their assignment numbers and the reasons.
     pub cancelled: Vec<(OrderId, u64, String)>,
-    /// Version of the backend's configuration that the kitchen follows from now on.
+    /// Backend configuration version that takes effect with this response.
     pub configuration: Option<ConfigurationVersion>,
 }
 
@@ -45,7 +45,7 @@ pub struct BackendAnswer {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfigurationVersion {
     pub version: u64,
-    /// Reason why part of it was refused. None if all of it was accepted.
+    /// Error message if part of the configuration was rejected. None if it was accepted in full.
     pub refused: Option<String>,
 }
 
@@ -54,7 +54,7 @@ pub struct ConfigurationVersion {
 pub struct AssignedOrder {
     /// ID chosen by the client.
     pub id: OrderId,
-    /// Number of the assignment.
+    /// Assignment number.
     pub assignment: u64,
     /// One recipe per pizza.
     pub items: Vec<RecipeId>,
@@ -64,19 +64,18 @@ pub struct AssignedOrder {
     pub promise_ms: Millis,
 }
 
-/// State of the main backend, as known to the kitchen.
+/// The kitchen's view of the main backend.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BackendStanding {
-    /// True once the backend has answered for the first time. Before that, no outcomes are recorded for it.
+    /// True once the backend has responded at least once. No outcomes are queued until then.
     pub known: bool,
     /// End of the assignment lease, in kitchen time. Backend orders can be started until then.
     pub lease_until: Millis,
     /// The backend has stored the kitchen's logs up to this log index.
     pub logged: u64,
-    /// Version of the backend's configuration that the kitchen follows.
+    /// Backend configuration version currently in effect.
     pub configuration: ConfigurationVersion,
-    /// Number of outcomes dropped because too many were waiting. Only escalations and changes to the kitchen's status are ever
-    /// dropped.
+    /// Number of outcomes dropped because the feed was full. Only escalations and kitchen status changes are ever dropped.
     pub dropped: u64,
 }

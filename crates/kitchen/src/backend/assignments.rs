@@ -1,4 +1,4 @@
-//! Orders from the main backend: how they are assigned, announced, cleared and revoked.
+//! Handles order assignments from the main backend.
 //!
 //! An order must never be made in two kitchens. A lease alone can't ensure that. A kitchen could start an order within the lease
 //! and lose its connection before it reports the start. The lease would then expire, and the backend would assign the order to
@@ -61,7 +61,7 @@ impl Kitchen {
         }
     }
 
-    /// Closes an order that the backend took back. Pizzas that have already been started are thrown away.
+    /// Closes an order that the backend revoked. Pizzas that have already been started are thrown away.
     fn revoke(&mut self, id: &OrderId, number: u64) {
         let ours = |o: &&Order| o.is_assigned(number);
         let Some(order) = self.orders.get(id).filter(ours) else { return };
@@ -135,7 +135,7 @@ impl Kitchen {
         self.queue_backend_news(News::Order { order: id.clone(), assignment, status, reason });
     }
 
-    /// Records the assignment of an order, and updates what its pizzas are waiting for.
+    /// Records an order's assignment and reindexes its pizzas.
     fn assign(&mut self, id: &OrderId, assignment: Assignment) {
         self.orders.assign(id, assignment);
         for pizza in self.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {

@@ -1,4 +1,4 @@
-//! Numbered news for the main backend, stored until the backend has acknowledged it.
+//! Queues notifications for the main backend until they are acknowledged.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,14 +7,14 @@ use crate::ids::{DeviceId, Millis, OrderId};
 use crate::order::OrderStatus;
 use crate::table::{Table, owns_rows};
 
-/// Once this many outcomes are waiting, only news about orders is still added. The backend may be unreachable for weeks, but it
-/// can't assign new orders then, so the amount of news about orders is limited.
+/// Soft limit on pending outcomes. Once it is reached, only order updates are queued. These stay bounded even if the backend is
+/// unreachable for weeks, because it can't assign new orders during that time.
 pub const WAITING_MAX: usize = 10_000;
 
-/// A numbered piece of news for the backend.
+/// An entry in the backend feed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// Consecutive number, starting at 1.
+    /// Sequence number, starting at 1.
     pub number: u64,
     /// Kitchen time.
     pub at: Millis,
@@ -23,17 +23,17 @@ pub struct Outcome {
     pub news: News,
 }
 
-/// News that the backend must receive.
+/// A notification for the backend.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "news", rename_all = "snake_case")]
 pub enum News {
     /// A backend order has a new status.
     Order {
         order: OrderId,
-        /// Number of the assignment.
+        /// Assignment number.
         assignment: u64,
         status: OrderStatus,
-        /// Reason why it was cancelled or returned, or why it failed.
+        /// Reason for the cancellation, return or failure.
         reason: Option<String>,
     },
     /// A backend order is about to be started. The kitchen waits until the backend has acknowledged this.
@@ -54,8 +54,8 @@ pub enum News {
 }
 
 impl News {
-    /// Returns true for news that must never be dropped. The backend learns of other news from the next report of the kitchen's
-    /// state.
+    /// Returns true if this notification must never be dropped. The others are safe to drop, because the kitchen's next state
+    /// report carries the same information.
     fn must_be_kept(&self) -> bool {
         match self {
             Self::Order { .. } | Self::Starting { .. } => true,
@@ -64,7 +64,7 @@ impl News {
     }
 }
 
-/// News that the backend has not acknowledged yet, by number.
+/// Unacknowledged outcomes, keyed by sequence number.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Feed {
     rows: Table<u64, Outcome>,
@@ -85,7 +85,7 @@ impl Feed {
 }
 
 impl Kitchen {
-    /// Adds news for the backend to the feed, if the kitchen has a backend.
+    /// Queues a notification for the backend. Does nothing if the kitchen has no backend.
     pub(crate) fn queue_backend_news(&mut self, news: News) {
         if !self.meta.backend.known {
             return;

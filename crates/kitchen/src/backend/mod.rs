@@ -1,4 +1,4 @@
-//! The main backend: orders that it assigns to this kitchen, and news that it must acknowledge.
+//! Receives orders from the main backend and reports outcomes back to it.
 
 pub mod assignment;
 pub mod assignments;

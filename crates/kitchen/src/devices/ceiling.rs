@@ -1,5 +1,5 @@
-//! Limits on the duration of a bake: the limit that each oven declares, and a ceiling that can be changed only in the nodes'
-//! configuration files.
+//! Enforces two limits on bake time: each oven's declared maximum, and a kitchen-wide ceiling. The ceiling can be changed only in
+//! the nodes' configuration files.
 //!
 //! The node that takes charge writes the ceiling into the replicated state, so that all replicas make the same decisions. Both
 //! limits apply since rules version 3.
@@ -14,8 +14,7 @@ use crate::{Action, Kitchen, Reply, Standing};
 pub const BAKE_MS_MAX: Millis = 1_800_000;
 
 impl Device {
-    /// Returns the maximum duration of a bake that the oven declares. Returns None if it declares no limit, or if the device is
-    /// not an oven.
+    /// Returns the oven's declared maximum bake time, or None if it declares none or the device is not an oven.
     fn longest_bake_ms(&self) -> Option<Millis> {
         let bake = self.facts.actions.iter().find(|fact| fact.action == Action::Bake)?;
         Some(bake.max_ms).filter(|ms| *ms > 0)

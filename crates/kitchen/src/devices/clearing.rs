@@ -22,7 +22,7 @@ impl Kitchen {
         }
     }
 
-    /// Throws away pizzas that the state no longer contains, and asks a person about unknown objects. Reports from an earlier
+    /// Throws away pizzas that are no longer tracked, and raises an incident for each unknown object. Reports from an earlier
     /// tenure are ignored, because a robot may have picked up the object since then.
     pub(crate) fn clear_lanes(&mut self) {
         let mut finds: Vec<(Place, Content, bool)> = Vec::new();
@@ -71,7 +71,7 @@ impl Kitchen {
             Content::Pizza(id) if !self.pizzas.contains(&id) => id,
             Content::Pizza(_) | Content::Unknown => return self.ask_to_clear(place),
         };
-        // If two devices report the same pizza, one of the reports is outdated. Clear one lane after the other.
+        // If two devices report the same pizza, one report is stale. Clear one lane at a time.
         if self.attempts.ids_of(gone).iter().any(|attempt| attempt.task.job == Job::Discard) {
             return;
         }

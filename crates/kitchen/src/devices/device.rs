@@ -1,4 +1,4 @@
-//! State of a device, as known to the kitchen: its facts, its condition, the content of its lanes, and whether it may work.
+//! The kitchen's view of a device, and the checks that decide whether it can take work.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,14 +21,14 @@ pub struct Facts {
     pub protocol: u32,
     /// Zone of the kitchen in which the device is located. Empty if none.
     pub zone: String,
-    /// Numbers of its grippers, oven slots or camera views.
+    /// Lane numbers of the device's grippers, oven slots or camera views.
     pub lanes: Vec<Lane>,
     pub actions: Vec<ActionFact>,
-    /// For a camera: the steps that it can inspect. Empty if it can inspect all.
+    /// Steps that a camera can inspect. Empty means all steps.
     pub stages: Vec<String>,
-    /// Interval between its heartbeats.
+    /// Heartbeat interval.
     pub heartbeat_ms: Millis,
-    /// How long it may still start tasks with an `after` condition once its last lease has expired.
+    /// Grace period for starting tasks with an `after` condition once the device's last lease has expired.
     #[serde(default)]
     pub orphan_ms: Millis,
 }
@@ -42,7 +42,7 @@ pub struct ActionFact {
     pub action: Action,
     /// Usual duration, for tasks whose instruction does not specify one.
     pub typ_ms: Millis,
-    /// Time after which the device's watchdog stops the action.
+    /// Watchdog timeout for the action.
     pub max_ms: Millis,
 }
 
@@ -52,8 +52,8 @@ impl Facts {
         self.actions.iter().any(|a| a.action == action)
     }
 
-    /// Rejects facts with values that the kitchen can't handle. Every replica calculates with these times, so an unbounded value
-    /// could cause an overflow and stop all replicas.
+    /// Validates the declared facts. Every replica does arithmetic on these durations, so an unbounded value could overflow and
+    /// crash all replicas.
     pub fn check(&self) -> Result<(), String> {
         if let Some(action) = self.foreign_action() {
             return Err(format!("says it is a {} and claims to {action}: no such device does that", self.kind));
@@ -81,7 +81,7 @@ impl Facts {
         }
     }
 
-    /// Returns an action that the device declares although no device of its kind can perform it.
+    /// Returns the first declared action that is invalid for this kind of device, if any.
     pub fn foreign_action(&self) -> Option<Action> {
         self.actions.iter().map(|a| a.action).find(|a| !actions_of(self.kind).contains(a))
     }
@@ -106,40 +106,40 @@ pub fn actions_of(kind: DeviceKind) -> &'static [Action] {
     }
 }
 
-/// Whether a device belongs to the kitchen, as decided by a person or by the site's settings.
+/// Administrative status of a device. It is set by an operator, or automatically if `adopt_at_once` is enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Standing {
-    /// It has announced itself and is waiting to be adopted.
+    /// Announced, but not adopted yet.
     Pending,
-    /// It belongs to the kitchen.
+    /// Accepted as part of the kitchen.
     Adopted,
-    /// It is finishing its current work and gets no more.
+    /// Finishing current work. No new work is assigned.
     Draining,
-    /// A technician is working on it.
+    /// Out of service for maintenance.
     Maintenance,
-    /// It has been removed permanently.
+    /// Permanently removed.
     Retired,
 }
 
-/// Progress of a device's return to work after a failure.
+/// Recovery phase of a device after a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Recovery {
     /// Ready for work.
     Ready,
-    /// Its lanes must be cleared first, for example after a reboot.
+    /// The device's lanes must be cleared first, for example after a reboot.
     Clearing,
-    /// It must pass the self-test that this instruction requests.
+    /// Waiting for the result of this self-test instruction.
     SelfTest(InstructionId),
-    /// It gets a single trial task.
+    /// Limited to a single trial task.
     Trial,
 }
 
 /// A period in which a device gets no work, because it has failed too often.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quarantine {
-    /// End of the quarantine. If None, the quarantine lasts until a person ends it.
+    /// Expiry time. None if the device must be released manually.
     pub until: Option<Millis>,
 }
 
@@ -156,9 +156,9 @@ pub struct Failure {
 pub struct LaneState {
     /// Content, as reported by the device.
     pub content: Option<Content>,
-    /// Attempts for which there is no proof yet that they have ended.
+    /// Open attempts that are using the lane.
     pub busy: BTreeSet<AttemptId>,
-    /// Incident that asks a person to clear the lane.
+    /// ID of the incident blocking the lane until it is cleared by hand.
     pub blocked: Option<u64>,
 }
 
@@ -174,12 +174,12 @@ pub struct Device {
     pub id: DeviceId,
     pub facts: Facts,
     pub standing: Standing,
-    /// True if an operator has put it on hold.
+    /// True if an operator has put the device on hold.
     pub held: bool,
     pub life: Life,
     /// Boot ID, chosen at random when the device powers up.
     pub boot: Option<u64>,
-    /// Revision of its last report.
+    /// Revision of the latest report.
     pub rev: u64,
     /// Earlier boot IDs, oldest first.
     pub former_boots: Vec<u64>,
@@ -187,11 +187,11 @@ pub struct Device {
     pub flips: Vec<Millis>,
     pub mode: Mode,
     pub condition: Condition,
-    /// True while it reports an emergency stop.
+    /// True while the device reports an emergency stop.
     pub estop: bool,
-    /// Highest epoch that it has seen.
+    /// Highest epoch that the device has seen.
     pub fence: Epoch,
-    /// Codes of its current errors.
+    /// Active error codes.
     pub errors: Vec<String>,
     pub lanes: BTreeMap<Lane, LaneState>,
     /// Failures within `failure_window_ms`.
@@ -203,12 +203,12 @@ pub struct Device {
     pub recovery: Recovery,
     /// Number of steps that succeeded.
     pub successes_total: u64,
-    /// Time until which it gets no new work, because it refused a task or let one expire.
+    /// End of the backoff period after the device refused a task or let one expire.
     pub rest_until: Option<Millis>,
-    /// Number of refusals since its last success.
+    /// Number of refusals since the last success.
     #[serde(default)]
     pub refusals: u32,
-    /// True if it has rebooted and its machine may still be executing earlier instructions. Since rules version 3.
+    /// True if the device has rebooted and its machine may still be executing earlier instructions. Since rules version 3.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub starts_up: bool,
 }
@@ -286,8 +286,8 @@ impl Device {
             && !matches!(self.recovery, Recovery::SelfTest(_))
     }
 
-    /// Returns true while the device gets no work because it has refused several tasks in a row. During that time, no urgent
-    /// steps are planned for it. A single refusal does not count, because its cause is often gone a moment later.
+    /// Returns true while the device is in backoff after consecutive refusals. No urgent steps are planned for it during that
+    /// time. A single refusal does not count, because the cause is often transient.
     pub fn keeps_refusing(&self) -> bool {
         self.rest_until.is_some() && self.refusals > 1
     }
@@ -297,7 +297,7 @@ impl Device {
         self.lanes.iter().find(|(_, l)| l.is_free()).map(|(lane, _)| *lane)
     }
 
-    /// Returns the device's state as a single word, which says what the device is doing or why it is not working.
+    /// Returns a one-word summary of what the device is doing or why it is unavailable.
     pub fn state_word(&self) -> &'static str {
         match self.standing {
             Standing::Pending => return "PENDING",

@@ -62,7 +62,7 @@ fn mark(device: &mut Device, directive: Directive) {
     }
 }
 
-/// Rejects a directive that does not fit the device's current state.
+/// Rejects a directive that is invalid in the device's current state.
 fn check(device: &Device, directive: Directive) -> Result<(), Refusal> {
     let gone = matches!(device.life, Life::Lost | Life::Stuck);
     let idle = device.lanes.values().all(|l| l.busy.is_empty());

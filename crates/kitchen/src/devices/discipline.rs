@@ -1,4 +1,4 @@
-//! Failures, refusals and quarantine. A device that fails too often gets no work for a while, and the backend is notified once.
+//! Tracks device failures and refusals. A device that fails too often is quarantined, and the backend is notified once.
 
 use crate::device::{Failure, Quarantine, Recovery};
 use crate::event::Event;
@@ -10,8 +10,8 @@ use crate::{Escalation, Kitchen};
 const REFUSALS_MAX: u32 = 5;
 
 impl Kitchen {
-    /// Backs off from a device that has refused a task or let one expire: the device gets no new work for a while. Each back-off
-    /// is longer than the one before, up to 16 seconds. After several refusals in a row, a failure is recorded.
+    /// Applies exponential backoff, capped at 16 seconds, after a device refuses a task or lets one expire. Every `REFUSALS_MAX`
+    /// consecutive refusals count as one failure.
     pub(crate) fn device_refused(&mut self, id: &DeviceId, code: &str) {
         let now = self.meta.now;
         let Some(device) = self.devices.get_mut(id) else { return };
@@ -74,13 +74,13 @@ impl Kitchen {
         let Some(device) = self.devices.get_mut(id) else { return };
         let doublings = device.quarantines.min(5);
         device.quarantines += 1;
-        // Keep an existing quarantine: it may last until a person ends it.
+        // Keep an existing quarantine, which may require a manual release.
         device.quarantine.get_or_insert(Quarantine { until: Some(now + (first_ms << doublings)) });
         device.recovery = Recovery::Clearing;
         self.device_changed(id, why);
     }
 
-    /// Removes a device's failures that concern one item. If an item fails on every device, the robots are not at fault.
+    /// Clears the failures recorded against a device for one item. If an item fails on every device, the robots are not at fault.
     pub(crate) fn forget_item_failures(&mut self, id: &DeviceId, item: (u64, u16)) {
         let most = self.settings().failures_max;
         let Some(device) = self.devices.get_mut(id) else { return };
@@ -111,7 +111,7 @@ impl Kitchen {
         self.device_changed(id, "its quarantine is over");
     }
 
-    /// Ends a device's back-off and its quarantine if their time is up.
+    /// Clears a device's backoff and quarantine if they have expired.
     pub(crate) fn device_due(&mut self, id: &DeviceId) {
         let now = self.meta.now;
         let Some(device) = self.devices.get_mut(id) else { return };

@@ -1,4 +1,4 @@
-//! Learns from each successful attempt how long devices really take. The results are stored by device, action and recipe.
+//! Estimates actual task durations from successful attempts, per device, action and recipe.
 //!
 //! A pace is the measured time in thousandths of the time in the recipe. A robot that always takes 10% longer than the recipe
 //! says has a pace of 1,100, whatever it makes. Paces are integers within fixed limits, so that a single wrong report can't
@@ -15,25 +15,25 @@ use crate::{Attempt, Kitchen};
 /// Limits for a measured pace, in thousandths.
 const PACE_MIN: u32 = 250;
 const PACE_MAX: u32 = 4_000;
-/// Maximum number of recipes for which a separate pace is stored. For other recipes, the device's overall pace is used.
+/// Maximum number of recipes tracked individually. Other recipes fall back to the device's overall pace.
 const RECIPES_MAX: usize = 32;
-/// Number of successes with a recipe after which the separate pace for that recipe is used.
-const ENOUGH: u32 = 5;
-/// Number of successes after which the latest one has a weight of one eighth.
-const MEMORY: u32 = 8;
+/// Minimum number of samples before a per-recipe pace is used.
+const SAMPLES_MIN: u32 = 5;
+/// Smoothing window of the moving average. From this many samples on, each new one has a weight of one eighth.
+const WINDOW: u32 = 8;
 
 /// Pace of a device, in thousandths of the planned time, and its variation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pace {
-    /// Number of successes that it is based on, at most 1,000.
+    /// Number of samples, capped at 1,000.
     pub seen: u32,
-    /// Weighted mean. The latest success has the largest weight.
+    /// Moving average, weighted towards recent samples.
     pub mean: u32,
     /// Mean absolute deviation.
     pub deviation: u32,
 }
 
-/// Pace before the first success: the time in the recipe, ±3%.
+/// The initial estimate is the recipe time, ±3%.
 impl Default for Pace {
     fn default() -> Self {
         Self { seen: 0, mean: 1_000, deviation: 20 }
@@ -43,8 +43,8 @@ impl Default for Pace {
 impl Pace {
     fn learn(&mut self, permille: u32) {
         self.seen = (self.seen + 1).min(1_000);
-        self.deviation = towards(self.deviation, permille.abs_diff(self.mean), (self.seen + 1).clamp(2, MEMORY));
-        self.mean = towards(self.mean, permille, self.seen.clamp(2, MEMORY));
+        self.deviation = towards(self.deviation, permille.abs_diff(self.mean), (self.seen + 1).clamp(2, WINDOW));
+        self.mean = towards(self.mean, permille, self.seen.clamp(2, WINDOW));
     }
 
     /// Returns the mean time for work that is planned to take `ms`.
@@ -70,7 +70,7 @@ fn towards(from: u32, to: u32, parts: u32) -> u32 {
     if to > from { from + step } else { from - step }
 }
 
-/// Learned paces for one action, for one device or for all.
+/// Learned paces for one action, either for a single device or across all devices.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Learned {
     /// Pace across all recipes.
@@ -89,14 +89,14 @@ impl Learned {
         }
     }
 
-    /// Returns the pace for a recipe. Until there are enough successes with the recipe, this is the device's overall pace.
+    /// Returns the pace for a recipe, falling back to the overall pace until there are enough samples.
     pub fn pace(&self, recipe: &RecipeId) -> Pace {
-        self.recipes.get(recipe).filter(|p| p.seen >= ENOUGH).copied().unwrap_or(self.overall)
+        self.recipes.get(recipe).filter(|p| p.seen >= SAMPLES_MIN).copied().unwrap_or(self.overall)
     }
 }
 
 impl Kitchen {
-    /// Learns from an attempt that succeeded.
+    /// Updates the pace estimates from a successful attempt.
     pub(crate) fn learn_from_attempt(&mut self, attempt: &Attempt) {
         let Some(started_at) = attempt.started_at.filter(|_| attempt.typ_ms > 0) else { return };
         if attempt.times.is_some_and(|times| times.is_estimated) {
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn p90_covers_nine_in_ten_uniformly_distributed_times() {
+    fn p90_is_accurate_for_uniform_distribution() {
         // Evenly distributed from 900 to 1,100: nine in ten are below 1,080.
         let pace = after((0..400u32).map(|n| 900 + n * 67 % 201));
         assert!((1_050..=1_110).contains(&pace.p90_ms(1_000)), "{pace:?}");

@@ -1,4 +1,4 @@
-//! Devices that fall silent, get stuck, reboot or come back, and the consequences for their work.
+//! Tracks device liveness, and recovers work from devices that are lost, stuck or rebooted.
 //!
 //! If a device is lost in the middle of a task, the attempt becomes UNKNOWN, not failed. The device may have started the task
 //! even if it never reported the start. `work::doubt` lists the facts that prove that an attempt has ended.
@@ -107,7 +107,7 @@ impl Kitchen {
         match pizza.state {
             PizzaState::Prepping | PizzaState::Prepped | PizzaState::Unloaded | PizzaState::Finishing => true,
             PizzaState::Loading => self.attempts.latest(id, Job::Load).is_none(),
-            // It is not known when the bake started, and the oven will not report when it ends.
+            // The bake's start time is unknown, and the oven will not report its end.
             PizzaState::Baking => pizza.unmeasured,
             PizzaState::Queued
             | PizzaState::Baked
@@ -178,7 +178,7 @@ impl Kitchen {
     }
 
     /// Returns true if a device is alive but has not yet reported to the current node in charge. Its reports to the previous one
-    /// may be outdated. Since rules version 3.
+    /// may be stale. Since rules version 3.
     pub(crate) fn has_yet_to_report(&self, id: &DeviceId) -> bool {
         let is_awaited = |d: &Device| d.fence < self.epoch() && matches!(d.life, Life::Live | Life::Suspect);
         self.errs_on_the_safe_side() && self.devices.get(id).is_some_and(is_awaited)
@@ -188,7 +188,7 @@ impl Kitchen {
         self.lane(place).is_some_and(|l| l.busy.is_empty())
     }
 
-    /// Marks a pizza's location as unknown, and asks a person where it is. If there is no answer in time, the pizza is remade.
+    /// Marks a pizza's location as unknown and raises an incident. If the incident times out, the pizza is remade.
     pub(crate) fn mark_location_unknown(&mut self, id: PizzaId) {
         if !self.feed_pizza(id, Input::CustodyLost) {
             return;

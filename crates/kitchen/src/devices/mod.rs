@@ -1,4 +1,4 @@
-//! Devices: what they declare and report, and how the kitchen handles those that fail, get stuck, reboot or are lost.
+//! Tracks the state of each device and handles device failures.
 
 pub mod ceiling;
 mod clearing;
@@ -29,7 +29,7 @@ impl Devices {
         self.rows.get_mut(&place.device)?.lanes.get_mut(&place.lane)
     }
 
-    /// Clears the devices' current work, because the kitchen is being restored from a backup.
+    /// Clears all work in progress. Used when restoring from a backup.
     pub(crate) fn forget_work(&mut self) {
         for id in self.rows.keys().cloned().collect::<Vec<_>>() {
             let Some(device) = self.rows.get_mut(&id) else { continue };

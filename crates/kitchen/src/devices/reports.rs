@@ -35,7 +35,7 @@ impl Kitchen {
                 let adopted = self.settings().adopt_at_once;
                 let standing = if adopted { Standing::Adopted } else { Standing::Pending };
                 let mut device = Device::new(id.clone(), facts.clone(), standing);
-                // Robots that were using its lanes when it was retired may still be using them.
+                // Robots may still be reaching into the retired device's lanes, so keep those lanes busy.
                 for (lane, state) in self.devices.get(id).map(|d| d.lanes.clone()).unwrap_or_default() {
                     device.lanes.entry(lane).or_default().busy = state.busy;
                 }
@@ -131,7 +131,7 @@ impl Kitchen {
         }
     }
 
-    /// Continues with pizzas whose location was unknown if the device reports that it holds them.
+    /// Resumes work on any missing pizzas that appear in the device's report.
     fn find_pizzas(&mut self, id: &DeviceId) {
         let Some(device) = self.devices.get(id) else { return };
         let pizza_on = |(lane, content): (u8, Option<Content>)| match content {
@@ -147,8 +147,8 @@ impl Kitchen {
         }
     }
 
-    /// Continues with a pizza whose location was unknown until a device reported it. If that device is an oven, nothing happens
-    /// until it reports the bake.
+    /// Resumes work on a missing pizza that a device has reported. If the device is an oven, nothing happens until it reports the
+    /// bake.
     pub(crate) fn resume_found_pizza(&mut self, id: PizzaId, place: Place) {
         use crate::vocabulary::Action;
         let Some(device) = self.devices.get(&place.device) else { return };

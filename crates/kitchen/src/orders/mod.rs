@@ -110,7 +110,7 @@ impl Pizzas {
         self.announced.remove(&key);
     }
 
-    /// Drops the cached results that depend on recipes, because a recipe has changed.
+    /// Invalidates cached totals after a recipe change.
     pub(crate) fn recipes_changed(&mut self) {
         self.queue.recipes_changed();
         self.unannounced.recipes_changed();

@@ -22,7 +22,7 @@ pub enum OrderStatus {
     Collected,
     /// Cancelled by the client.
     Cancelled,
-    /// Given up by a person, because it can't be made.
+    /// Abandoned by an operator because the order can't be made.
     Failed,
     /// Returned to the backend, which can assign it to another kitchen.
     Returned,
@@ -84,21 +84,21 @@ pub struct RemakeRequest {
 pub struct DiscardedPizza {
     pub pizza: PizzaId,
     pub reason: Spoiled,
-    /// State in which it was discarded.
+    /// State of the pizza when it was discarded.
     pub state: PizzaState,
-    /// Kitchen time at which it was discarded.
+    /// Kitchen time of the discard.
     pub at: Millis,
-    /// Wall-clock time at which it was discarded. 0 in records from earlier releases.
+    /// Wall-clock time of the discard. 0 in records from earlier releases.
     #[serde(default)]
     pub wall: u64,
     /// Version of the recipe that was used. 0 if the pizza was not started, or was started by an earlier release.
     #[serde(default)]
     pub recipe_version: u32,
-    /// Its past attempts.
+    /// Attempt history.
     pub history: Vec<PastAttempt>,
-    /// Verdicts of cameras and people.
+    /// Verdicts from camera and manual inspections.
     pub judgements: Vec<Judgement>,
-    /// Request to remake it, if a person made one.
+    /// Manual remake request, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub word: Option<RemakeRequest>,
 }
@@ -107,7 +107,7 @@ pub struct DiscardedPizza {
 pub struct Order {
     /// ID chosen by the client.
     pub id: OrderId,
-    /// Number of the order: the index of the log entry that accepted it.
+    /// Order number: the index of the log entry that accepted it.
     pub number: u64,
     pub source: Source,
     /// The backend's assignment. None for a local order.
@@ -117,29 +117,29 @@ pub struct Order {
     pub items: Vec<RecipeId>,
     /// Orders with a higher priority go first.
     pub priority: i8,
-    /// Promised time that the client requested. Used to recognize repeated requests.
+    /// Promised time requested by the client. Used to detect retries.
     pub promise_ms: Option<Millis>,
     pub status: OrderStatus,
     /// Current generation of each item.
     pub pizzas: Vec<PizzaId>,
-    /// Kitchen time at which it was accepted.
+    /// Kitchen time when the order was accepted.
     pub placed_at: Millis,
-    /// Wall-clock time at which it was accepted, for display.
+    /// Wall-clock time when the order was accepted, for display.
     pub placed_wall: u64,
-    /// Kitchen time at which it should be ready.
+    /// Promised completion time, in kitchen time.
     pub promised_at: Millis,
-    /// Kitchen time at which it was closed.
+    /// Kitchen time when the order was closed.
     pub ended_at: Option<Millis>,
-    /// Wall-clock time at which it was closed, for display.
+    /// Wall-clock time when the order was closed, for display.
     pub ended_wall: Option<u64>,
-    /// Reason why it was cancelled or returned, or why it failed.
+    /// Reason for the cancellation, return or failure.
     pub reason: Option<String>,
-    /// Discarded generations of its items.
+    /// Pizzas discarded while making this order.
     pub discarded: Vec<DiscardedPizza>,
 }
 
 impl Order {
-    /// Returns true if `new` repeats the request that placed this order.
+    /// Returns true if `new` is a retry of the request that placed this order.
     pub fn is_same(&self, new: &NewOrder) -> bool {
         self.assignment.is_none()
             && self.items == new.items
@@ -154,7 +154,7 @@ impl Order {
         self.assignment.is_some_and(|a| a.number == number)
     }
 
-    /// Returns the condition that must be met before its remaining pizzas can be started.
+    /// Returns the condition that must be met before the order's remaining pizzas can be started.
     pub fn waiting(&self) -> Waiting {
         match self.assignment {
             Some(a) if !a.cleared && self.status == OrderStatus::Accepted => {

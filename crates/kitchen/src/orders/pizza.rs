@@ -17,29 +17,29 @@ use crate::vocabulary::Verdict;
 pub enum PizzaState {
     /// Not started.
     Queued,
-    /// A before-oven robot is preparing it.
+    /// Being prepared by a before-oven robot.
     Prepping,
     /// Prepared, and still in the gripper of the before-oven robot.
     Prepped,
-    /// An oven slot and an exit are reserved, and the before-oven robot is loading it or will load it next.
+    /// An oven slot and an exit are reserved, and the load is pending or in progress.
     Loading,
     /// In the oven.
     Baking,
-    /// Baked, but still in the oven: it can burn.
+    /// Baked, but still in the oven and at risk of burning.
     Baked,
-    /// An after-oven robot is taking it out of the oven.
+    /// Being taken out of the oven by an after-oven robot.
     Unloading,
     /// In the gripper of an after-oven robot.
     Unloaded,
     /// On a shelf.
     Shelved,
-    /// An after-oven robot is slicing and packing it.
+    /// Being sliced and packed by an after-oven robot.
     Finishing,
-    /// Packed, but its last inspection has no verdict yet.
+    /// Packed, and waiting for the final inspection verdict.
     Finished,
-    /// Packed and accepted: it can be handed over.
+    /// Packed, accepted and ready for handover.
     Packed,
-    /// Its location is unknown.
+    /// Location unknown.
     Uncertain,
 }
 
@@ -64,7 +64,7 @@ impl PizzaState {
 /// An input to the state machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Input {
-    /// A robot was instructed to prepare it.
+    /// A robot was instructed to prepare the pizza.
     PrepOpened,
     /// The preparation did not start.
     PrepAbandoned,
@@ -72,31 +72,31 @@ pub enum Input {
     PrepDone,
     /// An oven slot and an exit were reserved.
     SlotReserved,
-    /// It was not loaded: the robot still holds it.
+    /// The load was abandoned, and the robot still holds the pizza.
     LoadAbandoned,
-    /// The oven has it and is baking it.
+    /// The oven started baking the pizza.
     BakeStarted,
     /// The bake is finished.
     BakeEnded,
-    /// A robot was instructed to take it out of the oven.
+    /// A robot was instructed to take the pizza out of the oven.
     UnloadOpened,
-    /// It was not taken out: it is still in the oven.
+    /// The unload was abandoned, and the pizza is still in the oven.
     UnloadAbandoned,
-    /// A robot took it out of the oven.
+    /// A robot took the pizza out of the oven.
     UnloadDone,
-    /// A robot put it on a shelf.
+    /// A robot put the pizza on a shelf.
     Shelved,
-    /// A robot took it from the shelf.
+    /// A robot took the pizza from the shelf.
     Fetched,
-    /// A robot was instructed to finish it.
+    /// A robot was instructed to finish the pizza.
     FinishOpened,
-    /// The finishing step did not start: the robot still holds it.
+    /// The finishing step did not start: the robot still holds the pizza.
     FinishAbandoned,
-    /// It was sliced and packed.
+    /// The pizza was sliced and packed.
     FinishDone,
     /// No further verdict is needed.
     Released,
-    /// Its location is no longer known.
+    /// The kitchen lost track of the pizza.
     CustodyLost,
 }
 
@@ -154,19 +154,19 @@ pub fn advance(state: PizzaState, input: Input) -> Option<PizzaState> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Spoiled {
-    /// It stayed in the oven too long.
+    /// The pizza stayed in the oven too long.
     Burnt,
-    /// A robot failed while handling it.
+    /// A robot failed while handling the pizza.
     Dropped,
-    /// A camera or a person rejected it.
+    /// A camera or a person rejected the pizza.
     JudgedBad,
-    /// It waited too long or for an unknown time.
+    /// The pizza waited too long or for an unknown time.
     Stale,
     /// The oven failed, or the bake was interrupted.
     BakeFailed,
-    /// Its location is unknown, or the device that held it was lost.
+    /// The pizza's location is unknown, or the device that held it was lost.
     Lost,
-    /// Its order was cancelled.
+    /// The order was cancelled.
     Cancelled,
 }
 
@@ -185,7 +185,7 @@ impl Spoiled {
     }
 }
 
-/// Where a pizza is.
+/// Location of a pizza.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Custody {
@@ -225,7 +225,7 @@ pub struct Exit {
     pub until: Millis,
 }
 
-/// A verdict that a pizza is waiting for.
+/// A pending inspection that blocks a pizza's next step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenGate {
     /// Inspection that must produce the verdict.
@@ -234,14 +234,14 @@ pub struct OpenGate {
     pub looks: u8,
     /// Kitchen time at which the pizza began to wait.
     pub since: Millis,
-    /// Incident that asks a person for the verdict, if one was raised.
+    /// ID of the incident requesting a manual verdict, if any.
     pub incident: Option<u64>,
 }
 
 /// Verdict of a camera or a person on a completed step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Judgement {
-    /// Inspection to which the verdict belongs.
+    /// Inspection that produced the verdict.
     pub job: Job,
     /// The verdict. None if the step was not judged.
     pub verdict: Option<Verdict>,
@@ -256,24 +256,24 @@ pub const OVERTAKEN: &str = "OVERTAKEN";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PastAttempt {
     pub job: Job,
-    /// Number of the attempt at this job.
+    /// Attempt number within the job.
     pub number: u32,
     pub device: DeviceId,
-    /// Kitchen time at which it was opened.
+    /// Kitchen time when the attempt was opened.
     pub opened_at: Millis,
-    /// Kitchen time at which it started, as reported by its device.
+    /// Start time reported by the device, in kitchen time.
     pub started_at: Option<Millis>,
-    /// Kitchen time at which it ended.
+    /// Kitchen time when the attempt ended.
     pub ended_at: Millis,
-    /// SUCCEEDED or the reason for the failure. OVERTAKEN if it was still running when its pizza was discarded.
+    /// SUCCEEDED or the reason for the failure. OVERTAKEN if the attempt was still running when its pizza was discarded.
     pub outcome: String,
-    /// Wall-clock time at which it ended. 0 in records from earlier releases.
+    /// Wall-clock time when the attempt ended. 0 in records from earlier releases.
     #[serde(default)]
     pub ended_wall: u64,
     /// Temperature that the device reported, in tenths of a degree Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// True if its start or end was reported late, without a time measured by the device. Since rules version 3.
+    /// True if the start or end was reported late, without a time measured by the device. Since rules version 3.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_estimated: bool,
 }
@@ -288,31 +288,31 @@ pub struct Pizza {
     #[serde(default)]
     pub recipe_version: u32,
     pub state: PizzaState,
-    /// Kitchen time at which it entered this state.
+    /// Kitchen time of the last state change.
     pub since: Millis,
     pub custody: Custody,
-    /// Kitchen time at which it should be ready.
+    /// Promised completion time, in kitchen time.
     pub promised_at: Millis,
-    /// Priority of its order.
+    /// Priority, inherited from the order.
     pub priority: i8,
-    /// Time needed to make it from start to finish, without any waiting time, according to the recipe when the order was placed.
+    /// Total processing time, excluding waits. Taken from the recipe when the order was placed.
     pub work_ms: Millis,
-    /// Kitchen time at which its dough becomes stale.
+    /// Kitchen time when the dough goes stale.
     pub stale_at: Option<Millis>,
-    /// Oven slot that is reserved for it or contains it.
+    /// Reserved or occupied oven slot.
     pub oven: Option<Place>,
-    /// Robot that will take it out of the oven.
+    /// Robot reservation for unloading the pizza.
     pub exit: Option<Exit>,
-    /// End of its bake in kitchen time, planned or reported.
+    /// Planned or reported end of the bake, in kitchen time.
     pub bake_end: Option<Millis>,
-    /// Kitchen time at which it burns if it is still in its oven.
+    /// Kitchen time when the pizza will burn if left in the oven.
     pub burn_at: Option<Millis>,
-    /// Kitchen time at which its oven reported the slot empty. Since rules version 3.
+    /// Kitchen time when the oven reported the slot empty. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_oven_at: Option<Millis>,
-    /// Kitchen time by which the robot and the oven must agree on which of them holds it.
+    /// Deadline for the robot and the oven to agree on the pizza's location, in kitchen time.
     pub transfer_by: Option<Millis>,
-    /// Verdict that it is waiting for.
+    /// Pending inspection, if any.
     pub gate: Option<OpenGate>,
     /// Verdicts so far.
     pub judgements: Vec<Judgement>,
@@ -320,18 +320,18 @@ pub struct Pizza {
     pub tries: BTreeMap<Job, u32>,
     /// Devices that failed while handling this pizza or one that it replaces.
     pub failed_on: BTreeSet<DeviceId>,
-    /// Incident that a person must decide before the pizza can be started. None if the pizza is not parked.
+    /// If the pizza is parked, the incident that must be resolved before it can start.
     pub parked: Option<u64>,
-    /// Incident that asks a person where it is.
+    /// ID of the incident raised to locate the pizza, if any.
     pub incident: Option<u64>,
-    /// True if no node measured how long it has been in this state, for example after a cold start of all replicas.
+    /// True if the time spent in this state is unknown, for example after a cold start of all replicas.
     pub unmeasured: bool,
     /// Attempts that have ended.
     pub history: Vec<PastAttempt>,
 }
 
 impl Pizza {
-    /// Returns a pizza that has not been started.
+    /// Creates a queued pizza.
     pub fn new(id: PizzaId, order: &crate::order::Order, recipe: RecipeId, work_ms: Millis, now: Millis) -> Self {
         Self {
             id,
@@ -362,7 +362,7 @@ impl Pizza {
         }
     }
 
-    /// Returns the lane that contains it, if any.
+    /// Returns the lane that holds the pizza, if any.
     pub fn place(&self) -> Option<&Place> {
         match &self.custody {
             Custody::On(place) => Some(place),

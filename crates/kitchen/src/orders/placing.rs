@@ -181,8 +181,8 @@ impl Kitchen {
         self.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
     }
 
-    /// Records and cancels attempts that are still open. For example, a bake is still open if the kitchen has assumed, based on
-    /// its own clock, that the bake has ended, but the oven has not reported that yet.
+    /// Records and cancels any open attempts. For example, a bake is still open if the kitchen timed it with its own clock and
+    /// the oven has not reported the end yet.
     fn record_and_cancel_attempts(&mut self, pizza: &mut Pizza) {
         self.record_overtaken(pizza);
         for attempt in self.attempts.ids_of(pizza.id) {
@@ -196,8 +196,7 @@ impl Kitchen {
         self.orders.values().any(Order::is_returnable).then(|| since + self.settings().return_after_ms)
     }
 
-    /// Returns all backend orders that have not been started to the backend, so that other kitchens can make them. Local orders
-    /// stay here.
+    /// Hands unstarted backend orders back to the backend, so that other kitchens can make them. Local orders are unaffected.
     pub(crate) fn return_orders(&mut self) {
         let orders: Vec<OrderId> = self.orders.values().filter(|o| o.is_returnable()).map(|o| o.id.clone()).collect();
         let why = format!("the kitchen is {}", self.meta.status.text());

@@ -1,7 +1,7 @@
-//! Waiting pizzas in order of urgency, and the total work for the most urgent ones. The total is cached, because it is needed for
-//! each new order but rarely changes.
+//! Priority queue of waiting pizzas. It caches the total work for the most urgent ones, which every new order needs but which
+//! rarely changes.
 //!
-//! All of this is derived from `pizzas`, `orders` and `recipes`. The cached total is dropped when one of its inputs changes.
+//! The queue is derived from `pizzas`, `orders` and `recipes`. The cache is invalidated when any of its inputs changes.
 
 use std::collections::{BTreeSet, btree_set};
 use std::sync::OnceLock;
@@ -21,7 +21,7 @@ pub(crate) struct Queue {
 #[derive(Clone, Copy, Debug)]
 struct CachedWork {
     work: Mix,
-    /// Last pizza that is included. None if all waiting pizzas are included.
+    /// Last pizza included in the total. None if the total covers the whole queue.
     last: Option<QueueKey>,
 }
 
@@ -46,7 +46,7 @@ impl Queue {
         }
     }
 
-    /// Drops the cached total, because a recipe has changed.
+    /// Invalidates the cached total after a recipe change.
     pub fn recipes_changed(&mut self) {
         self.cached.take();
     }

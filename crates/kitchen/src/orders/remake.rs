@@ -41,8 +41,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Returns the reply to a request for a pizza that is not in the state: it has already been remade, has left the kitchen or
-    /// never existed.
+    /// Builds the reply for a pizza that is not in the state. The pizza may have been remade, left the kitchen, or never existed.
     fn reply_for_missing_pizza(&self, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
         let is_same = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
         if let Some(order) = self.orders.values().find(|order| order.number == id.order) {

@@ -1,4 +1,4 @@
-//! Adds pizzas, changes their states, and discards and remakes them.
+//! Manages the pizza lifecycle, including discards and remakes.
 
 use crate::Kitchen;
 use crate::event::Event;
@@ -7,7 +7,7 @@ use crate::incident::Question;
 use crate::order::{DiscardedPizza, Order, Waiting};
 use crate::pizza::{Custody, Input, Pizza, PizzaState, Spoiled, advance};
 
-/// Number of intervals between recently packed pizzas from which the current rate is computed.
+/// Size of the sliding window for the current throughput, in intervals between packed pizzas.
 const PACKED_RECENT: usize = 16;
 
 impl Kitchen {

@@ -12,9 +12,9 @@ use crate::{Kitchen, Reply};
 
 /// Maximum number of tokens. Each request's token is compared with all of them.
 pub const TOKENS_MAX: usize = 1_000;
-/// Longest lifetime of a token, in milliseconds: ten years.
+/// Maximum token lifetime, in milliseconds: ten years.
 pub const LIFE_MS_MAX: Millis = 10 * 365 * 86_400_000;
-/// Longest name of a token, in characters.
+/// Maximum length of a token name, in characters.
 pub const NAME_LENGTH_MAX: usize = 48;
 
 const HOUR_MS: u64 = 3_600_000;
@@ -29,7 +29,7 @@ pub enum Role {
     Operator,
     /// For a shop's software: can place orders and request quotes. Since rules version 3.
     Shop,
-    /// For the main backend in poll mode: can exchange orders and news with the kitchen.
+    /// For the main backend in poll mode: can exchange orders and outcomes with the kitchen.
     Backend,
     /// Can do everything, including changes to replicas, settings and tokens.
     Admin,
@@ -92,7 +92,7 @@ impl fmt::Debug for TokenHash {
 /// A token to be added.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewToken {
-    /// ID chosen by the caller. Repeating the request with the same ID changes nothing.
+    /// Caller-supplied ID, which also serves as the idempotency key.
     pub id: TokenId,
     /// Name of the token's holder, recorded as the actor of each request.
     pub name: String,
@@ -106,16 +106,16 @@ pub struct NewToken {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Token {
     pub new: NewToken,
-    /// Wall-clock time at which it was added.
+    /// Wall-clock time when the token was added.
     pub added_wall: u64,
     pub added_by: String,
-    /// Last hour in which it was used, in hours since 1970. None if it was never used.
+    /// Time of last use, in hours since 1970. None if the token has never been used.
     #[serde(default)]
     pub used_hour: Option<u64>,
 }
 
 impl Token {
-    /// Returns the wall-clock time at which it expires, or None if it never expires.
+    /// Returns the wall-clock expiry time, or None if the token never expires.
     pub fn ends_wall(&self) -> Option<u64> {
         self.new.life_ms.map(|life| self.added_wall.saturating_add(life))
     }
@@ -151,16 +151,16 @@ impl NewToken {
         Ok(())
     }
 
-    /// Returns true if this request repeats the one that added the token `known`. The hash may differ, because a repeated request
-    /// may contain a newly generated token.
+    /// Returns true if this request is a retry of the one that added `known`. Hashes are not compared, because a retry may carry
+    /// a newly generated token.
     fn is_repeat_of(&self, known: &Self) -> bool {
         (&self.name, self.role, self.life_ms) == (&known.name, known.role, known.life_ms)
     }
 }
 
 impl Kitchen {
-    /// Adds a token. Repeating the request changes nothing. If `first` is true, the token is added only if the kitchen has no
-    /// permanent admin token yet.
+    /// Adds a token. The request is idempotent. If `first` is true, the token is added only if the kitchen has no permanent admin
+    /// token yet.
     pub(crate) fn add_token(&mut self, new: &NewToken, first: bool, actor: &str) -> Result<Reply, Refusal> {
         new.check()?;
         if first && self.has_lasting_admin() {
@@ -202,7 +202,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Records the last hour in which a token was used. An earlier hour changes nothing.
+    /// Records the last hour in which a token was used. Stale updates are ignored.
     pub(crate) fn note_token_use(&mut self, id: &TokenId, hour: u64) -> Result<Reply, Refusal> {
         let known = self.tokens.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
         if known.used_hour >= Some(hour) {

@@ -15,10 +15,10 @@ use crate::{Decision, Entry, Kitchen, Reply};
 /// Maximum number of records. Older ones are deleted. At a thousand orders a day, the records cover more than a year.
 pub const RECORDS_MAX: u64 = 1_000_000;
 
-/// Actor and reason of a request.
+/// Identifies the caller of a request and their reason, for the audit log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditContext {
-    /// Name of the token, followed by a colon and the name that the caller gave, if any.
+    /// Token name, optionally followed by a colon and a caller-supplied name.
     pub actor: String,
     /// Role of the token. None if the API requires no token. In that case, the actor is not verified.
     pub role: Option<Role>,
@@ -46,7 +46,7 @@ pub enum AuditOutcome {
     Done,
     /// Nothing changed: the state was already as requested.
     Unchanged,
-    /// An action that changes more than the kitchen's state is about to be tried. If it fails, another record follows.
+    /// An action with effects outside the kitchen's state is about to start. If it fails, another record follows.
     Begun,
     /// The kitchen or the cluster refused the command.
     Refused,
@@ -93,7 +93,7 @@ pub fn number_of(key: &[u8]) -> Option<u64> {
 }
 
 impl Kitchen {
-    /// Records a request under the next number. If there are then too many records, the oldest one is deleted.
+    /// Appends a request to the audit log, and deletes the oldest record if the log exceeds `RECORDS_MAX`.
     pub(crate) fn audit(&mut self, entry: &Entry, asked: &AuditContext, reply: &Reply) {
         let Some((action, object, detail)) = describe(&entry.command) else { return };
         let (outcome, refusal) = outcome(&entry.command, reply);

@@ -1,4 +1,4 @@
-//! Questions that only a person can answer. The kitchen continues its other work in the meantime.
+//! Defines incidents: problems that need human intervention. Other work continues while an incident is open.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,46 +7,45 @@ use crate::ids::{DeviceId, Epoch, Millis, OrderId, PizzaId};
 use crate::pizza::Place;
 use crate::report::Job;
 
-/// A question for a person.
+/// The problem that an incident reports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Question {
-    /// Where is this pizza? Without an answer in time, it is remade.
+    /// A pizza's location is unknown. The pizza is remade if the incident times out.
     WhereIsPizza { pizza: PizzaId },
-    /// An unknown object is in this lane or on this shelf, or may be there. Has it been removed?
+    /// A lane or shelf slot may contain an unknown object, and must be cleared by hand.
     ClearLane { place: Place },
-    /// A required verdict is missing: is the pizza good?
+    /// A required verdict is missing, so the pizza must be inspected manually.
     JudgePizza {
         pizza: PizzaId,
         /// Inspection that gave no verdict.
         job: Job,
     },
-    /// This item failed on different devices: try again, or give up?
+    /// An item has failed on multiple devices. An operator must retry or abandon it.
     ItemFails {
         order: OrderId,
         pizza: PizzaId,
         /// ID of the recipe, which may be at fault.
         recipe: String,
     },
-    /// Two devices have the same ID: which one should be switched off? The other one must then be restarted, because the kitchen
-    /// may have recorded its boot ID as an earlier one. Earlier boot IDs stay invalid, because a late message with such an ID
-    /// could otherwise end attempts that are still running.
+    /// Two devices have the same ID, and one must be switched off. The other must then be restarted, because the kitchen may have
+    /// recorded its boot ID as an earlier one. Earlier boot IDs stay invalid, because a late message with such an ID could
+    /// otherwise end attempts that are still running.
     TwinDevices { device: DeviceId },
     /// The device has seen a higher epoch than this kitchen's.
     ObeysAnotherController {
         device: DeviceId,
-        /// Epoch that it has seen.
+        /// Epoch reported by the device.
         seen: Epoch,
     },
-    /// An emergency stop was pressed: is everything safe again?
+    /// An emergency stop was pressed. An operator must confirm that it is safe to resume.
     EmergencyStop {
-        /// Device that reported it.
+        /// Device that reported the emergency stop.
         device: DeviceId,
-        /// Zone that has been held since then.
+        /// Zone put on hold by the emergency stop.
         zone: String,
     },
-    /// A packed pizza was judged bad, or it was packed although it had already been replaced: has it been removed from the
-    /// counter?
+    /// A pizza must be removed from the counter. It was either rejected after packing, or packed after it had been replaced.
     RemoveFromCounter { pizza: PizzaId },
     /// A robot and an oven disagree about a slot. The slot is not used until a person has checked it. Since rules version 3.
     SlotDisputed {
@@ -61,7 +60,7 @@ pub enum Question {
 }
 
 impl Question {
-    /// Returns the question as text, with the possible decisions.
+    /// Returns the message shown to the operator, including the available decisions.
     pub fn text(&self) -> String {
         match self {
             Self::WhereIsPizza { pizza } => {
@@ -114,7 +113,7 @@ impl Question {
     }
 }
 
-/// A person's answer to a question.
+/// An operator's decision that resolves an incident.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "decision", rename_all = "snake_case")]
 pub enum Decision {
@@ -136,29 +135,29 @@ pub enum Decision {
     Resolved,
 }
 
-/// A question for a person, and its answer once there is one.
+/// A problem that needs human intervention, and its resolution, if any.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Incident {
-    /// Consecutive number.
+    /// Sequential ID.
     pub id: u64,
     pub question: Question,
-    /// Kitchen time at which it was raised.
+    /// Kitchen time when the incident was raised.
     pub raised_at: Millis,
-    /// Wall-clock time at which it was raised, for display.
+    /// Wall-clock time when the incident was raised, for display.
     pub raised_wall: u64,
-    /// Kitchen time at which it is closed if there is no answer. None if it stays open until a person answers.
+    /// Kitchen time when the incident times out. None if it stays open until resolved.
     pub decides_itself_at: Option<Millis>,
     pub answer: Option<Answer>,
 }
 
-/// Answer to an incident, with actor and reason.
+/// Resolution of an incident.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {
     /// The decision, or the reason why none was needed.
     pub decision: String,
-    /// Name of the person. Empty if the question was closed automatically.
+    /// Person who resolved the incident. Empty if it was closed automatically.
     pub actor: String,
     pub reason: String,
-    /// Kitchen time of the answer.
+    /// Kitchen time of the resolution.
     pub at: Millis,
 }

@@ -1,4 +1,4 @@
-//! Raises and decides incidents, and closes those that no longer need an answer.
+//! Raises and resolves incidents, and closes obsolete ones.
 
 use crate::Kitchen;
 use crate::command::Reply;
@@ -11,7 +11,7 @@ use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
 
 /// Maximum number of closed incidents that are kept in the state.
-const DECIDED_MAX: usize = 200;
+const CLOSED_MAX: usize = 200;
 
 impl Kitchen {
     pub(crate) fn raise_incident(&mut self, question: Question, decides_itself_at: Option<Millis>) -> u64 {
@@ -30,7 +30,7 @@ impl Kitchen {
         id
     }
 
-    /// Raises an incident, unless there is already an open one with the same question.
+    /// Raises an incident, unless an identical one is already open.
     pub(crate) fn raise_once(&mut self, question: Question) {
         if !self.incidents.open().any(|i| i.question == question) {
             self.raise_incident(question, None);
@@ -45,7 +45,7 @@ impl Kitchen {
         }
     }
 
-    /// Unblocks lanes if the device's report shows that no person needs to clear them any more.
+    /// Unblocks lanes that no longer need manual clearing, according to the device's report.
     pub(crate) fn close_cleared_lanes(&mut self, id: &DeviceId) {
         let Some(device) = self.devices.get(id) else { return };
         let cleared: Vec<(u8, u64)> = device
@@ -91,7 +91,7 @@ impl Kitchen {
             Some(Answer { decision: decision.to_owned(), actor: actor.to_owned(), reason: reason.to_owned(), at });
         self.event(Event::IncidentClosed { incident: id, answer: decision.to_owned() });
         let decided: Vec<u64> = self.incidents.values().filter(|i| i.answer.is_some()).map(|i| i.id).collect();
-        let surplus = decided.len().saturating_sub(DECIDED_MAX);
+        let surplus = decided.len().saturating_sub(CLOSED_MAX);
         for old in decided.into_iter().take(surplus) {
             self.incidents.remove(&old);
         }
@@ -117,7 +117,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Rejects a decision that does not fit the question or the current state.
+    /// Rejects a decision that is invalid for the incident or the current state.
     fn check_decision(&self, question: &Question, decision: &Decision) -> Result<(), Refusal> {
         match (question, decision) {
             (Question::WhereIsPizza { .. }, Decision::OnDevice { place }) => {
@@ -172,12 +172,12 @@ impl Kitchen {
             (Question::EmergencyStop { zone, .. }, Decision::Resolved) => {
                 self.meta.held_zones.remove(zone);
             }
-            // The other decisions that `check_decision` accepts have no consequences.
+            // The other decisions that `check_decision` accepts need no further action.
             _ => {}
         }
     }
 
-    /// Continues with a pizza that a person has found, if a robot reports that it holds the pizza. Otherwise, the pizza is
+    /// Resumes work on a pizza that a person has found, if a robot reports that it holds the pizza. Otherwise, the pizza is
     /// remade, because it is in an oven that is not baking it or in a robot that does not recognize it.
     fn person_found(&mut self, pizza: PizzaId, place: &Place) {
         let oven = self.devices.get(&place.device).is_some_and(|d| d.facts.can(crate::Action::Bake));
@@ -213,7 +213,7 @@ impl Kitchen {
         self.end_order(order, OrderStatus::Failed, Some("it fails on different devices".to_owned()));
     }
 
-    /// Closes an incident that was not decided in time. If the question was where a pizza is, the pizza is remade.
+    /// Closes an incident that has timed out. For `WhereIsPizza`, the pizza is remade.
     pub(crate) fn close_unanswered(&mut self, id: u64) {
         let Some(question) = self.incidents.get(&id).map(|i| i.question.clone()) else { return };
         self.close_incident(id, "nobody answered in time", "", "");

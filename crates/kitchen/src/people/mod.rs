@@ -1,4 +1,4 @@
-//! People: questions for them (incidents), their access to the API, and the audit log of their actions.
+//! Manages incidents, API tokens and the audit log.
 
 pub mod access;
 pub mod audit;
@@ -11,7 +11,7 @@ use crate::table::{Table, owns_rows};
 use access::Token;
 use incident::Incident;
 
-/// Questions for people: all open ones, and the most recently closed ones.
+/// Open and recently closed incidents.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Incidents {
     rows: Table<u64, Incident>,
@@ -20,12 +20,12 @@ pub(crate) struct Incidents {
 owns_rows!(Incidents, u64, Incident);
 
 impl Incidents {
-    /// Returns the incidents without an answer.
+    /// Returns the unresolved incidents.
     pub(crate) fn open(&self) -> impl Iterator<Item = &Incident> {
         self.rows.values().filter(|incident| incident.answer.is_none())
     }
 
-    /// Removes all incidents, because the kitchen is being restored from a backup.
+    /// Removes all incidents. Used when restoring from a backup.
     pub(crate) fn clear(&mut self) {
         self.rows.clear();
     }

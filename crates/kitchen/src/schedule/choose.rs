@@ -1,10 +1,9 @@
 //! Chooses the next pizza to start: the one that keeps the ovens and robots busiest.
 //!
 //! A pizza can be overtaken only by pizzas of the same priority whose promised time is at most `overtake_ms` later, so that no
-//! pizza waits forever. Among these candidates, the one with the lowest cost is chosen. Costs are weighted milliseconds: the time
-//! for which slots are empty, the time for which baked pizzas wait for a robot, and gaps in a robot's schedule that are too short
-//! to use. The weights were found by a search over the reference set (docs/plan/scheduling.md). Doubling or halving one of them
-//! makes little difference.
+//! pizza waits forever. Among these candidates, the one with the lowest cost is chosen. The cost is a weighted sum, in
+//! milliseconds, of slot idle time, waiting time after the bake, and unusable gaps in a robot's schedule. The weights were found
+//! by a search over the reference set (docs/plan/scheduling.md). Doubling or halving one of them makes little difference.
 
 use crate::ids::{DeviceId, Millis};
 use crate::pizza::Pizza;
@@ -13,15 +12,15 @@ use crate::{Action, Kitchen};
 
 use super::plan::{Passage, Plan};
 
-/// Weight of the time for which a slot is empty.
+/// Weight of slot idle time.
 const IDLE: u64 = 24;
-/// Weight of the time for which a baked pizza waits in its slot for a robot.
+/// Weight of the time a baked pizza spends waiting to be unloaded.
 const WAIT: u64 = 36;
 /// Weight of gaps in a robot's schedule that are too short to use.
 const SCRAP: u64 = 10;
-/// Weight of the time for which a before-oven robot waits before it starts the pizza.
+/// Weight of the before-oven robot's idle time before it starts the pizza.
 const EARLY: u64 = 8;
-/// Divisor for the slack that a pizza has beyond that of the most urgent one. The quotient is added to its cost.
+/// A pizza's extra slack, relative to the most urgent pizza, is divided by this value and added to its cost.
 const SLACK_SHARE: u64 = 12;
 /// Cost of starting a new order, so that the remaining items of orders in progress are preferred.
 pub(super) const TOGETHER: u64 = 10_000 * IDLE;
@@ -34,8 +33,7 @@ pub(super) fn cost(passage: &Passage, begun_in: Millis, slack_ms: Millis) -> u64
 }
 
 impl Kitchen {
-    /// Returns the shortest time for which any of these pizzas occupies an after-oven robot. Gaps shorter than this can't be
-    /// used.
+    /// Returns the shortest exit duration among these pizzas. Shorter gaps in an after-oven robot's schedule can't be used.
     pub(super) fn shortest_exit<'a>(&self, plan: &Plan<'_>, pizzas: impl Iterator<Item = &'a Pizza>) -> Millis {
         let Some(robot) = plan.robots.first() else { return 0 };
         let exits = pizzas.filter_map(|p| self.recipes.get(&p.recipe)).map(|r| robot.exit_ms(r));

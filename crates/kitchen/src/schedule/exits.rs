@@ -14,7 +14,7 @@ struct OvenStay {
     until: Millis,
     from: Millis,
     span: Millis,
-    /// Time to take it out and put it on a shelf.
+    /// Time to unload the pizza and put it on a shelf.
     put_down: Millis,
 }
 
@@ -52,8 +52,7 @@ impl Kitchen {
         may_wait.then(|| Exit { device: plan.robots[robot].id.clone(), from, until })
     }
 
-    /// Updates the pizza's exit to the robot that is now taking the pizza out. This can be a different robot than the reserved
-    /// one.
+    /// Assigns the exit to the robot that is actually unloading the pizza, which may not be the reserved one.
     pub(super) fn take_exit(&mut self, id: PizzaId, device: &DeviceId, recipe: &Recipe) {
         let from = self.meta.now;
         let finish_ms = self.pace(device, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
@@ -137,9 +136,8 @@ fn last_call(recipe: &Recipe) -> Millis {
     recipe.window_ms - planned_wait(recipe)
 }
 
-/// Returns the longest delay of a pizza if the remaining robots emptied the ovens, starting with the pizza that would burn first.
-/// `since` is the deadline of the new pizza. Pizzas with an earlier deadline are ignored, because the new pizza does not delay
-/// them.
+/// Simulates emptying the ovens without robot `lost`, earliest deadline first, and returns the longest delay. `since` is the new
+/// pizza's deadline. Pizzas with an earlier deadline are ignored, because the new pizza does not delay them.
 fn longest_delay(inside: &[OvenStay], free_at: &[Millis], lost: usize, since: Millis) -> Millis {
     let mut free_at = free_at.to_vec();
     free_at.swap_remove(lost);

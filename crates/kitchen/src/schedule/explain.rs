@@ -15,7 +15,7 @@ pub struct Explanation {
     pub reason: &'static str,
     /// Human-readable sentence.
     pub text: String,
-    /// Expected time until this changes, in milliseconds, if known.
+    /// Expected time until the state changes, in milliseconds, if known.
     pub changes_in_ms: Option<Millis>,
 }
 
@@ -193,7 +193,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns the reason why a pizza can't be started yet if its order came from the backend.
+    /// Explains why a pizza from a backend order can't be started yet. Returns None if the backend is not the cause.
     fn why_not_begun(&self, pizza: &Pizza) -> Option<Explanation> {
         let order = self.orders.get(&pizza.order)?;
         let id = pizza.id;

@@ -15,7 +15,7 @@ use crate::{Action, Kitchen, PizzaId};
 use super::QueueKey;
 use super::plan::{Pacing, PassageRequest, Plan};
 
-/// Number of pizzas immediately ahead of the order that are scheduled individually.
+/// The forecast schedules this many pizzas directly ahead of the order individually.
 const PLANNED_AHEAD: usize = 400;
 
 /// Expected time until an order is ready, from now.

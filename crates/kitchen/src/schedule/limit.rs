@@ -1,4 +1,4 @@
-//! The theoretical limit: the best result that any schedule could achieve. The kitchen's results are compared with it.
+//! Computes the theoretical limit for any schedule, as a baseline for the kitchen's actual performance.
 //!
 //! The lower bound is that of a hybrid flow shop. For each stage k with m_k executors, add the m_k smallest heads (work before
 //! the stage), the whole occupancy of the stage with its transfers, and the m_k smallest tails (work after it). Divide the sum by
@@ -53,7 +53,7 @@ pub struct SteadyRate {
     pub milli_per_hour: u64,
     /// Stage that limits the rate.
     pub bottleneck: Bottleneck,
-    /// Increase in the rate if that stage had one more executor, in thousandths.
+    /// Relative rate increase from adding one executor at the bottleneck, in thousandths.
     pub gain_permille: u64,
 }
 
@@ -82,7 +82,7 @@ impl Mix {
         self.longest_ms = self.longest_ms.max(others.longest_ms);
     }
 
-    /// Returns the total time for the pizza that takes the longest, or None if there are no pizzas.
+    /// Returns the longest processing time of any pizza, or None if the mix is empty.
     pub fn longest_ms(&self) -> Option<Millis> {
         (self.pizzas > 0).then_some(self.longest_ms)
     }
@@ -179,8 +179,8 @@ fn stage_bound(machines: u32, jobs: &[Job]) -> Millis {
 }
 
 impl Kitchen {
-    /// Returns the current rate in thousandths of a pizza per hour, averaged from the first of the most recently packed pizzas
-    /// until `now`. It decreases while no pizzas are being packed, even if there are no orders.
+    /// Returns the current rate in thousandths of a pizza per hour, averaged from the oldest entry in `packed_at` until `now`. It
+    /// decreases while no pizzas are being packed, even if there are no orders.
     pub fn present_rate(&self, now: Millis) -> u64 {
         let at = &self.meta.packed_at;
         let Some(first) = at.first().filter(|_| at.len() > 1) else { return 0 };

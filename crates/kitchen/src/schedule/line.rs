@@ -98,7 +98,7 @@ impl Kitchen {
         Some((span.0, span.1.max(now + 1)))
     }
 
-    /// Returns a slot of this oven, in the form in which plans use it.
+    /// Builds a plan `Slot` for this oven.
     pub(super) fn plan_slot(&self, oven: &DeviceId, free_at: Millis) -> Slot<'_> {
         Slot { bake: self.learned(oven, Action::Bake), pace: Pacing::Mean, free_at }
     }

@@ -28,7 +28,7 @@ impl Kitchen {
         for pizza in self.in_state(PizzaState::Loading) {
             let (Some(slot), Custody::On(gripper)) = (pizza.oven.clone(), pizza.custody.clone()) else { continue };
             if let Some(load) = self.attempts.latest(pizza.id, Job::Load) {
-                // The robot for the exit is no longer available, and there is no other. Cancel the load if it has not started.
+                // The exit robot is unavailable and has no replacement. Cancel the load if it has not started.
                 if pizza.exit.is_none() && load.started_at.is_none() {
                     let load = load.id;
                     self.request_cancel(load);
@@ -126,9 +126,9 @@ impl Kitchen {
         robot.map_or(recipe.transfer_ms, |r| self.expected_ms(r, Action::Load, recipe.transfer_ms))
     }
 
-    /// Cancels the earlier bake of a pizza that was found again after its location had been unknown. The first oven may still
-    /// expect the pizza, so no other oven may bake it until the earlier bake has ended. If the first oven is lost, the pizza is
-    /// remade. Returns false if there is no earlier bake.
+    /// Cancels the earlier bake of a pizza that went missing and was found again. The first oven may still expect the pizza, so
+    /// no other oven may bake it until the earlier bake has ended. If the first oven is lost, the pizza is remade. Returns false
+    /// if there is no earlier bake.
     fn cancel_earlier_bake(&mut self, id: PizzaId) -> bool {
         let Some((bake, state)) = self.attempts.latest(id, Job::Bake).map(|a| (a.id, a.state)) else { return false };
         match state {

@@ -35,8 +35,8 @@ use super::{Device, Kitchen};
 /// Number of waiting pizzas that each run considers.
 pub(crate) const LOOK_AHEAD: usize = 64;
 
-/// Minimum wait before the scheduler runs again, in milliseconds. Each run needs a log entry. Without a minimum, there could be
-/// an entry every millisecond, because the time at which a step can start may be postponed by a millisecond each time.
+/// Minimum delay between timer-driven scheduler runs, in milliseconds. Each run needs a log entry. Without a minimum, a start
+/// time that keeps slipping by a millisecond would produce an entry every millisecond.
 const REPLAN_MS_MIN: Millis = 50;
 
 /// Position of a waiting pizza in the queue: priority, then slack (promise − work), then arrival.

@@ -1,7 +1,7 @@
 //! The plan for the near future: when each oven slot becomes free, and when each after-oven robot is busy.
 //!
-//! A plan is built from the state for each decision and then dropped. It allows for delays such as those observed so far: a robot
-//! is also reserved for some time before and after the exit, in case the pizza is early or late.
+//! A plan is built from the state for each decision and then dropped. It allows for the observed variation in timing: a robot is
+//! also reserved for some time before and after the exit, in case the pizza is early or late.
 
 use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::learned::{Learned, Pace};
@@ -21,7 +21,7 @@ pub(super) struct Robot<'k> {
     pub unload: Pace,
     pub finish: Option<&'k Learned>,
     pub pace: Pacing,
-    /// Periods in which it is busy, sorted.
+    /// Busy periods, sorted by start time.
     pub spans: Vec<Span>,
 }
 
@@ -34,7 +34,7 @@ pub(super) struct Slot<'k> {
     pub free_at: Millis,
 }
 
-/// Robots and slots in the near future.
+/// Projected availability of after-oven robots and oven slots.
 #[derive(Clone)]
 pub(super) struct Plan<'k> {
     pub now: Millis,
@@ -47,20 +47,19 @@ pub(super) struct Plan<'k> {
 pub(super) struct Passage {
     /// Robot that takes the pizza out, as an index into `Plan::robots`.
     pub robot: usize,
-    /// Time at which the pizza goes into the oven.
+    /// Start of the load.
     pub load_at: Millis,
-    /// Time at which its bake ends.
+    /// End of the bake.
     pub bake_end: Millis,
-    /// Time at which it is taken out.
+    /// Start of the unload.
     pub out_at: Millis,
     /// Time at which the robot is free again.
     pub done_at: Millis,
     /// Period in which the robot is busy, with margins.
     pub taken: Span,
-    /// Total length of the gaps just before and after this period in the robot's schedule, counting only gaps that are too short
-    /// to use.
+    /// Total length of the unusably short gaps on either side of `taken` in the robot's schedule.
     pub scraps_ms: Millis,
-    /// Time for which the slot stays empty before the load.
+    /// Slot idle time before the load.
     pub idle_ms: Millis,
     pub held_ms: Millis,
 }
@@ -76,9 +75,9 @@ impl Passage {
 #[derive(Clone, Copy)]
 pub(super) struct PassageRequest<'r> {
     pub recipe: &'r Recipe,
-    /// Earliest time at which it can be loaded.
+    /// Earliest time at which the pizza can be loaded.
     pub ready_at: Millis,
-    /// Time that its robot needs to load it.
+    /// Expected duration of the load.
     pub load_ms: Millis,
 }
 
@@ -138,8 +137,7 @@ impl<'k> Robot<'k> {
         first_gap(&self.spans, from.saturating_sub(before), before + span) + before
     }
 
-    /// Returns the total length of the gaps just before and after a new span, counting only gaps shorter than `shortest`, which
-    /// can't be used.
+    /// Sums the unusable gaps on either side of a new span. A gap is unusable if it is shorter than `shortest`.
     fn scraps_ms(&self, now: Millis, (from, until): Span, shortest: Millis) -> Millis {
         let before = self.spans.iter().map(|s| s.1).filter(|end| *end <= from).max().unwrap_or(now).max(now);
         let after = self.spans.iter().map(|s| s.0).filter(|start| *start >= until).min();

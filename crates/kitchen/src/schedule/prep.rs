@@ -13,8 +13,8 @@ use super::choose::{TOGETHER, cost};
 use super::plan::{Passage, PassageRequest, Plan};
 use super::queue_key;
 
-/// Margin between the time at which a pizza should be ready and the time at which its slot becomes free, in milliseconds. Without
-/// this margin, the slot could stay empty because of a delayed message.
+/// A pizza should be prepared this many milliseconds before its slot becomes free. Without this margin, a delayed message could
+/// leave the slot empty.
 const AHEAD_MS: Millis = 3_000;
 
 /// The pizza to be started next, with its reservations.
@@ -141,8 +141,8 @@ impl Kitchen {
         best.map(|(_, choice)| choice)
     }
 
-    /// Returns the time for which no pizza needs to be started, because even the slowest one would be ready before the next slot
-    /// is free. Returns None if a pizza may be needed now.
+    /// Returns how long the robots can stay idle and still prepare the slowest pizza before the next slot is free. Returns None
+    /// if a pizza may be needed now.
     fn idle_until_needed(&self, plan: &Plan<'_>, waiting: &[&Pizza], robots: &[Place]) -> Option<Millis> {
         let free_at = plan.slots[plan.next_slot()?].free_at;
         let slowest = waiting.iter().filter_map(|p| self.recipes.get(&p.recipe)).max_by_key(|r| r.prep_ms)?;

@@ -1,4 +1,4 @@
-//! Puts a pizza on a shelf if another one would burn while this one is being finished, and fetches it once a robot has time.
+//! Shelves a pizza when its robot is needed to keep another one from burning, and fetches it once a robot has time.
 
 use crate::ids::{DeviceId, Millis};
 use crate::outbox::Params;
@@ -22,7 +22,7 @@ impl Kitchen {
         true
     }
 
-    /// Returns true if a pizza in an oven would burn while this one is being finished, but not while it is being put down.
+    /// Returns true if shelving this pizza instead of finishing it would keep another one from burning.
     fn saves_another(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
         let now = self.meta.now;
         let finish_ms = self.pace(robot, Action::Finish, &recipe.id).p90_ms(recipe.finish_ms);

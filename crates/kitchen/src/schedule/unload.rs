@@ -46,9 +46,9 @@ impl Kitchen {
         }
     }
 
-    /// Returns the robot that takes a pizza out: the reserved one if it is free, or else a free robot that no other pizza needs
-    /// in the meantime. If all free robots are needed, returns one of them anyway, because a baked pizza burns sooner than one
-    /// that is still baking.
+    /// Picks a robot to unload the pizza. Prefers the reserved robot, then any free robot that no other pizza needs in the
+    /// meantime. If all free robots are needed, returns one of them anyway, because a baked pizza burns sooner than one that is
+    /// still baking.
     fn unloader(&self, pizza: &Pizza, recipe: &Recipe) -> Option<Place> {
         let gripper = |d: &Device| {
             let able = self.may_begin(d) && d.facts.can(Action::Unload);

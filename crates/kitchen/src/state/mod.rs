@@ -1,4 +1,4 @@
-//! The state as a whole: its tables and rows, its invariants, and read access for other crates.
+//! Stores the kitchen's state in tables, checks its invariants, and exposes it read-only to other crates.
 
 pub mod invariants;
 pub mod restored;

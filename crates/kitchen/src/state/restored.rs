@@ -12,7 +12,7 @@ use crate::pizza::Spoiled;
 use crate::rows::BadRow;
 use crate::{Epoch, InCharge, Kitchen, Pizza, PizzaId, PizzaState};
 
-/// How many numbers to skip after the last discard in the backup. There can't have been more discards since the backup was made.
+/// Amount to advance the discard counter on restore. It exceeds the number of discards that can have occurred since the backup.
 const DISCARDS_AHEAD: u32 = 1 << 20;
 
 impl Kitchen {

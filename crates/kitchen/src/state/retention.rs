@@ -1,5 +1,5 @@
-//! Deletes the oldest orders and food-safety records from the archive if there are more than the site's settings allow. Since
-//! rules version 2.
+//! Deletes the oldest orders and food-safety records from the archive once it exceeds `archive_orders_max` or
+//! `food_safety_records_max`. Since rules version 2.
 //!
 //! The limits are numbers of rows, not ages. They bound the disk usage and do not depend on a clock, so a clock that jumps can't
 //! empty the archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
@@ -9,7 +9,7 @@ use crate::order::{archive_key, archive_number_key, number_of};
 use crate::rows::Row;
 use crate::{Archive, Kitchen, OrderId, Rules};
 
-/// One log entry deletes at most this many orders and this many records.
+/// Maximum number of deletions per log entry, counted separately for orders and records.
 const DELETED_MAX: usize = 4;
 
 impl Kitchen {

@@ -60,7 +60,7 @@ impl Archive for InMemory {
     }
 }
 
-/// The reason why a row can't be loaded.
+/// Error returned when a row can't be loaded.
 #[derive(Debug, thiserror::Error)]
 #[error("row {key} can't be read: {why}")]
 pub struct BadRow {
@@ -193,7 +193,7 @@ impl Kitchen {
         Row { key: meta_key(), value: Some(encode(&self.meta)) }
     }
 
-    /// Returns the other rows that the last entry changed.
+    /// Returns the rows changed by the last entry, excluding the first row.
     pub(crate) fn drain_rows(&mut self) -> Vec<Row> {
         let mut rows = Vec::new();
         macro_rules! drain {
@@ -207,7 +207,7 @@ impl Kitchen {
         rows
     }
 
-    /// Returns all rows, in the form in which snapshots store them.
+    /// Returns all rows in snapshot format.
     pub fn rows(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
         let mut rows = vec![(meta_key(), encode(&self.meta))];
         macro_rules! list {

@@ -19,7 +19,7 @@ impl<K: Ord, V> Default for Table<K, V> {
     }
 }
 
-/// Compares the rows, but not which of them were changed.
+/// Compares the rows only, ignoring change tracking.
 impl<K: Ord, V: PartialEq> PartialEq for Table<K, V> {
     fn eq(&self, other: &Self) -> bool {
         self.rows == other.rows
@@ -94,7 +94,7 @@ impl<K: Ord + Clone, V> Table<K, V> {
         self.rows.is_empty()
     }
 
-    /// Returns the changed keys, each with its row or with None if the row was removed, and resets all marks.
+    /// Returns each changed key with its row (None if deleted), and resets change tracking.
     pub fn drain_touched(&mut self) -> impl Iterator<Item = (K, Option<&V>)> {
         std::mem::take(&mut self.touched).into_iter().map(|key| {
             let row = self.rows.get(&key);

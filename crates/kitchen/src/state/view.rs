@@ -37,12 +37,12 @@ impl Kitchen {
         self.devices.values()
     }
 
-    /// Returns the attempts for which there is no proof yet that they have ended.
+    /// Returns the open attempts, including those in doubt.
     pub fn attempts(&self) -> impl DoubleEndedIterator<Item = &Attempt> {
         self.attempts.values()
     }
 
-    /// Returns an attempt, unless there is proof that it has ended.
+    /// Returns an open attempt.
     pub fn attempt(&self, id: AttemptId) -> Option<&Attempt> {
         self.attempts.get(&id)
     }

@@ -7,7 +7,7 @@ use crate::ids::{DeviceId, Epoch, InstructionId, Millis};
 use crate::pizza::Place;
 use crate::report::AttemptId;
 
-/// Progress of an attempt, as far as it is known to the kitchen.
+/// Last known state of an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum AttemptState {
@@ -21,35 +21,35 @@ pub enum AttemptState {
     Unknown,
 }
 
-/// An attempt for which there is no proof yet that it has ended.
+/// An open attempt. It stays open until it is proven to have ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
     pub id: AttemptId,
     pub device: DeviceId,
-    /// Lanes that it may touch: first the lane of its own device, then the other lane of a transfer.
+    /// Lanes that the attempt may touch: first the lane of its own device, then the other lane of a transfer.
     pub touches: Vec<Place>,
     pub state: AttemptState,
-    /// Instruction that starts it.
+    /// ID of the start instruction.
     pub instruction: InstructionId,
-    /// Epoch of the tenure in which it was opened. In later tenures, the kitchen must assume that a lease has listed the attempt.
+    /// Epoch in which the attempt was opened. In later tenures, the kitchen must assume that a lease has listed it.
     pub epoch: Epoch,
-    /// Kitchen time at which it was opened.
+    /// Kitchen time when the attempt was opened.
     pub opened_at: Millis,
-    /// Kitchen time at which it started, according to the device.
+    /// Start time reported by the device, in kitchen time.
     pub started_at: Option<Millis>,
     /// Planned duration.
     pub typ_ms: Millis,
     /// Watchdog: the device stops the task after this time. None for a bake, which has no watchdog.
     pub max_ms: Option<Millis>,
-    /// True if the device starts it by itself once a condition is met (`after`).
+    /// True if the device starts the task automatically once its `after` condition is met.
     pub has_after: bool,
-    /// Kitchen time by which the device must report on it next.
+    /// Deadline for the device's next report on this attempt, in kitchen time.
     pub due_at: Option<Millis>,
-    /// Kitchen time at which it must have ended, even if its device reports nothing (see `doubt`).
+    /// Kitchen time by which the attempt is guaranteed to have ended, even if its device reports nothing (see `doubt`).
     pub proof_at: Option<Millis>,
-    /// Instruction that cancels it.
+    /// ID of the cancel instruction, if any.
     pub cancel: Option<InstructionId>,
-    /// Temperature that the device reported at its end, in tenths of a degree Celsius.
+    /// Temperature reported at the end of the task, in tenths of a degree Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
     /// For a bake: how long the pizza may stay in the oven afterwards. Since rules version 3.
@@ -70,12 +70,12 @@ pub struct Times {
 }
 
 impl Attempt {
-    /// Returns the lane that it runs on.
+    /// Returns the lane that the attempt runs on.
     pub fn lane(&self) -> &Place {
         &self.touches[0]
     }
 
-    /// Returns the time at which it ended, or `now` if that was not reported.
+    /// Returns the reported end time, falling back to `now`.
     pub fn ended_at(&self, now: Millis) -> Millis {
         self.times.and_then(|times| times.ended_at).unwrap_or(now)
     }
@@ -90,7 +90,7 @@ pub enum Outcome {
     Failed(String),
     /// Never started, with the reason: refused, expired, cancelled while waiting, or never listed in a lease.
     NotStarted(String),
-    /// Ended, but it is unknown how far it got. The proof is a reboot, the elapsed time or an operator's statement.
+    /// Ended with an unknown result. The proof is a reboot, the elapsed time or an operator's statement.
     Vanished(String),
 }
 

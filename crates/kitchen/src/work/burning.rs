@@ -1,7 +1,7 @@
 //! Decides when a baked pizza burns, and whether it left its oven in time.
 //!
 //! When in doubt, the kitchen considers the pizza burnt. Its window begins at the earliest possible end of the bake, and an
-//! OVERDUE report from an oven is always believed. Discarding a good pizza costs minutes, but a burnt one could reach a customer.
+//! OVERDUE report from an oven is always trusted. Discarding a good pizza costs minutes, but a burnt one could reach a customer.
 //! Since rules version 3.
 
 use crate::attempt::{Attempt, Times};
@@ -10,20 +10,20 @@ use crate::pizza::{Pizza, PizzaState, Spoiled};
 use crate::report::{AttemptId, Content, Job, TaskReport};
 use crate::{Kitchen, Rules};
 
-/// Maximum delay at which a report still counts as prompt, in milliseconds: two heartbeats.
+/// A report is late if it is delayed by more than this many milliseconds (two heartbeats).
 const PROMPT_MS: Millis = 2_000;
 
-/// Time after the planned end of a bake within which the oven must report the end, in milliseconds. 1% of the baking time is
-/// added in case the oven's clock is slow. After that, the kitchen assumes that the bake has ended.
+/// Grace period for an oven to report the end of a bake, in milliseconds after the planned end. 1% of the baking time is added in
+/// case the oven's clock is slow. After that, the kitchen assumes that the bake has ended.
 const END_REPORT_MS: Millis = 2_000;
 
-/// How long the kitchen waits after the end of the window if a robot is taking the pizza out, in milliseconds. In this time,
-/// delayed reports from the oven and the robot can still arrive.
-const REPORTS_MS: Millis = 1_000;
+/// Grace period after the window ends if an unload is in progress, in milliseconds. It allows for delayed reports from the oven
+/// and the robot.
+const UNLOAD_GRACE_MS: Millis = 1_000;
 
 /// Safety margin in milliseconds: a pizza must leave its oven at least this long before it burns, because the reported times are
 /// not exact.
-const CLOCKS_MS: Millis = 100;
+const CLOCK_MARGIN_MS: Millis = 100;
 
 /// Returns the safety margin for a baked pizza that no robot is taking out: a tenth of its window, but at most one second. The
 /// pizza is discarded this long before the end of its window.
@@ -83,7 +83,7 @@ impl Kitchen {
         (end, end + instructed.unwrap_or(by_recipe))
     }
 
-    /// Returns the time from which the kitchen assumes that a bake has ended, even if the oven has not reported the end.
+    /// Returns the deadline for the oven to report the end of a bake. After that, the kitchen assumes that the bake has ended.
     pub(super) fn bake_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         let bake = self.attempts.latest(pizza.id, Job::Bake);
         let grace_ms = bake.map_or(0, |bake| bake.typ_ms / 100 + END_REPORT_MS);
@@ -101,7 +101,7 @@ impl Kitchen {
         let burns_at = pizza.burn_at.filter(|_| !is_settled)?;
         let is_fetched = self.attempts.latest(pizza.id, Job::Unload).is_some_and(|unload| unload.started_at.is_some());
         let window_ms = burns_at.saturating_sub(pizza.bake_end.unwrap_or(burns_at));
-        Some(if is_fetched { burns_at + REPORTS_MS } else { burns_at - margin_ms(window_ms) })
+        Some(if is_fetched { burns_at + UNLOAD_GRACE_MS } else { burns_at - margin_ms(window_ms) })
     }
 
     /// Returns true if no robot can take a baked pizza out before it burns.
@@ -127,13 +127,13 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if a pizza may have burnt before a robot took it out. The times reported by the oven and by the robot can
-    /// only be too late, so the earlier one is used.
+    /// Returns true if a pizza may have burnt before a robot took it out. The times from the oven and the robot are both upper
+    /// bounds, so the earlier one is used.
     pub(super) fn left_too_late(&self, id: PizzaId, unload: &Attempt) -> bool {
         let Some(pizza) = self.pizzas.get(&id).filter(|_| self.errs_on_the_safe_side()) else { return false };
         let robot_says = unload.ended_at(self.meta.now);
         let left_at = pizza.left_oven_at.map_or(robot_says, |oven_says| oven_says.min(robot_says));
-        pizza.burn_at.is_some_and(|burns_at| left_at + CLOCKS_MS > burns_at)
+        pizza.burn_at.is_some_and(|burns_at| left_at + CLOCK_MARGIN_MS > burns_at)
     }
 
     /// Discards pizzas that an oven reports as overdue, even if they are not late according to the kitchen's own times.

@@ -1,5 +1,5 @@
-//! Deadlines. They are part of the state. When a deadline has passed, the leader proposes `DeadlinesDue`, and `apply` determines
-//! which one it was.
+//! Handles deadlines, which are part of the replicated state. When a deadline has passed, the leader proposes `DeadlinesDue`, and
+//! `apply` determines which one it was.
 
 use crate::attempt::AttemptState;
 use crate::command::{Life, Reply};
@@ -66,7 +66,7 @@ impl Kitchen {
         all
     }
 
-    /// Returns true if no attempt needs the instruction any more. It is then removed at the end of its time to live.
+    /// Returns true if no attempt needs the instruction any more. It is then removed when its TTL expires.
     fn is_dead_letter(&self, instruction: &crate::Instruction) -> bool {
         match &instruction.op {
             crate::Op::Start(task) => !self.attempts.contains(&task.attempt),
@@ -97,8 +97,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns the time at which the kitchen settles a disagreement between a robot and an oven about a pizza. Returns None if
-    /// the oven has not yet reported to the current node in charge.
+    /// Returns the deadline for a robot and an oven to agree on a pizza's location. Returns None if the oven has not yet reported
+    /// to the current node in charge.
     fn transfer_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         let is_silent = pizza.oven.as_ref().is_some_and(|slot| self.has_yet_to_report(&slot.device));
         pizza.transfer_by.filter(|_| !is_silent)

@@ -1,4 +1,4 @@
-//! Handles oven slots about which a robot and the oven disagree, and discarded pizzas that are still in a hot oven.
+//! Handles conflicting reports from a robot and an oven about a slot, and discarded pizzas left in a hot oven.
 //!
 //! A disputed slot is not used until a person has checked it, or until the robot and the oven agree. If a discarded pizza is
 //! still in an oven, the heat of its slot is switched off immediately. A robot takes the pizza out, and a person is asked to do
@@ -14,7 +14,7 @@ use crate::pizza::{Pizza, PizzaState, Place, Spoiled};
 use crate::report::{Content, Job};
 use crate::{Action, Kitchen, Life};
 
-/// How long `heat.off` is resent to an oven that does not confirm it, in milliseconds.
+/// How long to retry an unconfirmed `heat.off`, in milliseconds.
 const HEAT_OFF_TTL_MS: Millis = 60_000;
 
 /// A robot's claim about an oven slot that contradicts the oven.
@@ -78,14 +78,13 @@ impl Kitchen {
         }
     }
 
-    /// Remakes a pizza that a robot has put into an oven slot, but that the oven does not detect. A person is asked to check the
-    /// slot.
+    /// Remakes a pizza if the oven does not detect it after the load. A person is asked to check the slot.
     pub(super) fn remake_undetected_pizza(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
         self.dispute_slot(pizza, robot, slot, Claim::PutIn);
         self.discard(pizza, Spoiled::Lost, true);
     }
 
-    /// Returns true if a person is no longer needed for a blocked lane: the lane is empty, or the oven now agrees with the robot
+    /// Returns true if a blocked lane no longer needs manual attention: the lane is empty, or the oven now agrees with the robot
     /// about the disputed slot.
     pub(crate) fn needs_no_person(&self, incident: u64, content: Option<Content>) -> bool {
         match self.incidents.get(&incident).map(|i| &i.question) {
@@ -114,7 +113,7 @@ impl Kitchen {
         }
     }
 
-    /// Switches off the heat of all slots of an oven, as an operator requested. Running bakes end as cancelled, and their pizzas
+    /// Switches off the heat in every slot of an oven, at an operator's request. Running bakes end as cancelled, and their pizzas
     /// are remade.
     pub(crate) fn cut_all_heat(&mut self, oven: &DeviceId) {
         let lanes: Vec<Lane> = self.devices.get(oven).map(|d| d.lanes.keys().copied().collect()).unwrap_or_default();
@@ -123,7 +122,7 @@ impl Kitchen {
         }
     }
 
-    /// Closes the questions about discarded pizzas that are no longer in the oven, according to its report.
+    /// Closes `RemoveFromOven` incidents once the oven reports that the pizza is gone.
     pub(crate) fn close_emptied_ovens(&mut self, oven: &DeviceId) {
         let is_gone = |question: &Question| match question {
             Question::RemoveFromOven { pizza, place } => place.device == *oven && !self.holds(place, *pizza),

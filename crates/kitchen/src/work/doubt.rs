@@ -1,4 +1,4 @@
-//! Attempts in doubt: their device has fallen silent, is stuck or is starting up, so it is unknown whether they are still
+//! Handles attempts in doubt. If a device is silent, stuck or starting up, the kitchen can't tell whether its attempts are still
 //! running.
 //!
 //! Such an attempt is UNKNOWN, not failed. Each of these facts proves that it has ended or will never start:
@@ -18,8 +18,8 @@ use crate::{Event, Kitchen, Pizza};
 
 impl Kitchen {
     /// Marks every attempt on the device as UNKNOWN, except those that have never been listed in a lease and therefore can't have
-    /// started. `named` contains the instructions that leases have listed in this tenure, with the time at which each was last
-    /// listed. If it is None, the kitchen assumes that leases have listed all attempts until now.
+    /// started. `named` maps each instruction to the last time a lease listed it in this tenure. If it is None, the kitchen
+    /// assumes that leases have listed all attempts until now.
     pub(crate) fn doubt_attempts(&mut self, id: &DeviceId, named: Option<&BTreeMap<InstructionId, Millis>>) {
         let now = self.meta.now;
         for attempt_id in self.attempts.ids_on(id) {
@@ -53,12 +53,12 @@ impl Kitchen {
         }
     }
 
-    /// Returns the time at which an attempt must have ended, even if its device reports nothing. This is the time at which a
-    /// lease last listed it, plus the duration of a lease, its watchdog timeout and a margin, plus `orphan_ms` if it has an
-    /// `after` condition.
+    /// Returns the time by which an attempt is guaranteed to have ended, even without a report. The wait starts when a lease last
+    /// listed the attempt. It is the sum of the lease duration, the watchdog timeout and a margin, plus `orphan_ms` if there is
+    /// an `after` condition.
     ///
     /// The margin is needed for two reasons. After a restart, a replica can immediately vote for a new leader while the previous
-    /// leader is still granting leases. In addition, clocks can deviate by up to 1%. The calculation uses the longest lease ever
+    /// leader is still granting leases. In addition, clocks can drift by up to 1%. The calculation uses the longest lease ever
     /// configured, and `orphan_ms` from the settings or the device, whichever is larger.
     fn proof_by_time(&self, attempt: &Attempt, named_at: Millis) -> Option<Millis> {
         let settings = self.settings();
@@ -69,7 +69,7 @@ impl Kitchen {
         Some(named_at + span + settings.election_max_ms + span / 100)
     }
 
-    /// Ends an attempt because so much time has passed that it must have ended.
+    /// Ends an attempt whose `proof_at` deadline has passed.
     pub(crate) fn proven_by_time(&mut self, id: AttemptId) {
         self.end_attempt(id, &Outcome::Vanished("PROVEN_BY_TIME".to_owned()));
     }

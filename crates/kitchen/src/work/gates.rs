@@ -1,4 +1,4 @@
-//! Inspections by cameras. After a step, the pizza waits at a gate for a camera's verdict. If there is none, a person decides or
+//! Runs camera inspections. After a step, the pizza waits at a gate for a camera's verdict. If there is none, a person decides or
 //! the pizza continues without a verdict, depending on the recipe.
 
 use crate::device::Device;
@@ -12,10 +12,10 @@ use crate::report::{AttemptId, Job, TaskId, TaskReport, TaskState};
 use crate::vocabulary::Verdict;
 use crate::{Action, Kitchen};
 
-/// Number of inspections without a clear verdict after which a step is not inspected again.
-const LOOKS_MAX: u8 = 2;
+/// Maximum number of inconclusive inspections per step.
+const INSPECTIONS_MAX: u8 = 2;
 
-/// Returns whether a recipe contains this inspection, and whether it requires the verdict.
+/// Returns the recipe's gate setting for an inspection job.
 pub(super) fn gate_of(recipe: &Recipe, job: Job) -> Gate {
     match job {
         Job::InspectPrep => recipe.gates.prep,
@@ -108,7 +108,7 @@ impl Kitchen {
         match verdict {
             Some(Verdict::Pass) => self.close_gate(id),
             Some(Verdict::Fail) => self.reject(id, job),
-            Some(Verdict::Unsure) | None if looks >= LOOKS_MAX => self.go_without_verdict(id),
+            Some(Verdict::Unsure) | None if looks >= INSPECTIONS_MAX => self.go_without_verdict(id),
             Some(Verdict::Unsure) | None => {}
         }
     }
@@ -141,7 +141,7 @@ impl Kitchen {
         self.discard(id, Spoiled::JudgedBad, true);
     }
 
-    /// Continues without a verdict. Depending on the recipe, the pizza continues unverified, or a person judges it.
+    /// Handles a missing verdict. Depending on the recipe, the pizza continues unverified, or a person judges it.
     pub(super) fn go_without_verdict(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let Some(gate) = pizza.gate.clone() else { return };

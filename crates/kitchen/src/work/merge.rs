@@ -95,7 +95,7 @@ impl Kitchen {
     }
 
     /// Handles an attempt that its device does not list. If the device had accepted the task, it has since forgotten it, so the
-    /// attempt has ended. If the attempt is only planned, the instruction may still be on its way. An attempt in doubt is
+    /// attempt has ended. If the attempt is only planned, the instruction may still be in flight. An attempt in doubt is
     /// cancelled.
     fn merge_missing(&mut self, id: AttemptId) {
         let Some(attempt) = self.attempts.get(&id) else { return };

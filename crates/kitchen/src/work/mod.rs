@@ -1,4 +1,4 @@
-//! Work on pizzas: attempts and the instructions for them, from the decision to the proof that an attempt has ended.
+//! Tracks each attempt and its instructions until the attempt is proven to have ended.
 //!
 //! `opening` begins an attempt, `merge` compares it with the reports from its device, and `outcome` ends it. `steps` then decides
 //! how the pizza continues.
@@ -23,7 +23,7 @@ use crate::{DeviceId, InstructionId, PizzaId};
 use attempt::Attempt;
 use outbox::{Instruction, Op};
 
-/// Attempts for which there is no proof yet that they have ended.
+/// Open attempts. An attempt stays open until it is proven to have ended.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Attempts {
     rows: Table<AttemptId, Attempt>,
@@ -56,7 +56,7 @@ impl Attempts {
         self.rows.range(all).next_back().map(|(_, attempt)| attempt)
     }
 
-    /// Removes all attempts, because the kitchen is being restored from a backup.
+    /// Removes all attempts. Used when restoring from a backup.
     pub(crate) fn clear(&mut self) {
         self.rows.clear();
     }
@@ -74,7 +74,7 @@ impl Attempts {
     }
 }
 
-/// Instructions that are sent repeatedly until their devices confirm them.
+/// Pending instructions. Each one is resent until its device confirms it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Outbox {
     rows: Table<InstructionId, Instruction>,
@@ -94,7 +94,7 @@ impl Outbox {
         all.iter().for_each(|id| drop(self.rows.remove(id)));
     }
 
-    /// Removes all instructions, because the kitchen is being restored from a backup.
+    /// Removes all instructions. Used when restoring from a backup.
     pub(crate) fn clear(&mut self) {
         self.rows.clear();
     }

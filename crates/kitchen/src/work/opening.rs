@@ -12,7 +12,7 @@ use crate::{Action, Kitchen};
 pub(crate) struct Start {
     pub job: Job,
     pub device: DeviceId,
-    /// Lanes that it may touch: first the lane of its own device, then the other lane of a transfer.
+    /// Lanes that the attempt may touch: first the lane of its own device, then the other lane of a transfer.
     pub touches: Vec<Place>,
     pub params: Params,
     pub has_watchdog: bool,
@@ -73,8 +73,8 @@ impl Kitchen {
         id
     }
 
-    /// Returns the time after which a device stops an action by itself: twice the expected time plus two seconds. Since rules
-    /// version 3, the result is at least the maximum duration that the device declares.
+    /// Returns the watchdog timeout for an action: twice the expected time plus two seconds. Since rules version 3, the result is
+    /// at least the maximum duration that the device declares.
     pub(crate) fn watchdog_ms(&self, device: &DeviceId, action: Action, ms: Millis) -> Millis {
         let by_pace = 2 * self.expected_ms(device, action, ms).max(ms) + 2_000;
         if self.errs_on_the_safe_side() { by_pace.max(self.declared_ms(device, action).1) } else { by_pace }

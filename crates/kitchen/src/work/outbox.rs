@@ -54,7 +54,7 @@ pub struct Task {
     pub start_within_ms: Millis,
     /// Watchdog: the device stops the task after this time. 0 if there is no watchdog.
     pub max_ms: Millis,
-    /// Condition that must be met before it starts, in addition to having a lease.
+    /// Start condition that applies in addition to the lease.
     pub after: Option<After>,
 }
 

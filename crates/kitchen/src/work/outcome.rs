@@ -1,4 +1,4 @@
-//! Effects of the start and the end of an attempt on its lanes, its device and its pizza.
+//! Updates lanes, devices and pizzas when an attempt starts or ends.
 
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::event::Event;
@@ -56,7 +56,7 @@ impl Kitchen {
         }
     }
 
-    /// Removes an attempt, because there is proof that it has ended. Frees its lanes and continues with its pizza.
+    /// Removes an attempt that is proven to have ended, frees its lanes, and advances its pizza.
     pub(crate) fn end_attempt(&mut self, id: AttemptId, outcome: &Outcome) {
         let Some(attempt) = self.attempts.remove(&id) else { return };
         for place in &attempt.touches {
@@ -88,8 +88,7 @@ impl Kitchen {
     }
 
     /// Marks lanes as empty after their pizza has been thrown away or taken out of an oven, even if the pizza has been discarded
-    /// in the meantime. Otherwise, a robot could be sent to empty the slot, because the oven reports it as empty only a moment
-    /// later.
+    /// in the meantime. Otherwise, a robot could be sent to empty the slot, because the oven's report lags slightly behind.
     fn mark_lanes_empty(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let left: &[Place] = match (attempt.id.task.job, outcome) {
             (Job::Discard, Outcome::Succeeded(_)) => &attempt.touches,
@@ -122,8 +121,7 @@ impl Kitchen {
         }
     }
 
-    /// Adds the attempts that are still running to the record of a pizza that is being discarded. They will end only after the
-    /// pizza has left the state.
+    /// Adds running attempts to a pizza's history when it is discarded. They will end only after the pizza has left the state.
     pub(crate) fn record_overtaken(&self, pizza: &mut Pizza) {
         for attempt in self.attempts.of(pizza.id).filter(|a| a.started_at.is_some()) {
             remember(&mut pizza.history, self.past(attempt, OVERTAKEN.to_owned()));

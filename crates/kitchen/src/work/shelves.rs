@@ -1,6 +1,6 @@
-//! Shelves. An after-oven robot puts its pizza on a shelf if another one would burn while this one is being finished.
+//! Tracks pizzas on shelves. An after-oven robot shelves its pizza if finishing it would let another one burn.
 //!
-//! Shelves are defined in the site's settings. They have slots but no sensors, so the kitchen relies on the robots' reports to
+//! Shelves are defined in the `shelves` setting. They have slots but no sensors, so the kitchen relies on the robots' reports to
 //! know their content. After a robot is lost or a pizza is discarded, a person is asked to clear the slot. The slot is not used
 //! until the person has done so.
 
@@ -82,7 +82,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns the pizzas on shelves that no robot is fetching, in the order in which they were put there.
+    /// Returns the shelved pizzas that are not being fetched, oldest first.
     pub(crate) fn shelved(&self) -> Vec<PizzaId> {
         let mut shelved: Vec<&Pizza> = self.active_pizzas().filter(|p| p.state == crate::PizzaState::Shelved).collect();
         shelved.retain(|p| self.attempts.latest(p.id, Job::Fetch).is_none());

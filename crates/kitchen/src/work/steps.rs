@@ -12,7 +12,7 @@ use crate::{Kitchen, Life};
 const TRIES_MAX: u32 = 5;
 
 impl Kitchen {
-    /// Continues with a pizza after the end of an attempt, depending on the job.
+    /// Dispatches the outcome of an attempt to the handler for its job.
     pub(super) fn continue_pizza(&mut self, attempt: &Attempt, outcome: &Outcome) {
         match attempt.id.task.job {
             Job::Prep => self.after_prep(attempt, outcome),
@@ -53,7 +53,7 @@ impl Kitchen {
         }
     }
 
-    /// Handles the end of a load. Where the pizza is depends on the oven's report.
+    /// Handles the end of a load. The oven's report determines the pizza's location.
     fn after_load(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let id = attempt.id.task.pizza;
         let Some(pizza) = self.pizzas.get(&id) else { return };
@@ -96,8 +96,8 @@ impl Kitchen {
         }
     }
 
-    /// Decides what happens to a pizza if it is unknown how far its load got. If the oven slot is empty, the pizza is remade,
-    /// because the robot has kept or dropped it.
+    /// Handles a load that ended with an unknown result. If the oven slot is empty, the pizza is remade, because the robot has
+    /// kept or dropped it.
     fn ask_oven_after_loss(&mut self, id: PizzaId, slot: &Place) {
         let oven_speaks = self.devices.get(&slot.device).is_some_and(|d| d.life == Life::Live);
         let empty = self.lane(slot).is_some_and(|l| l.content.is_none()) && !self.has_yet_to_report(&slot.device);

@@ -28,7 +28,7 @@ fn revoke(line: &mut Line, token: &str, even_last: bool) -> Reply {
 }
 
 #[test]
-fn added_and_revoked_tokens_are_reported_as_events() {
+fn adding_and_revoking_tokens_emits_events() {
     let mut line = Line::bare();
     assert_eq!(add(&mut line, token("ann", Role::Operator, 1)), Reply::Done);
     let kept = line.kitchen().token(&id("t1")).expect("the token exists").clone();
@@ -43,7 +43,7 @@ fn added_and_revoked_tokens_are_reported_as_events() {
 }
 
 #[test]
-fn token_keeps_first_hash_if_request_is_repeated() {
+fn retried_add_token_keeps_original_hash() {
     let mut line = Line::bare();
     add(&mut line, token("ann", Role::Operator, 1));
     let again = NewToken { hash: hash(7), ..token("ann", Role::Operator, 1) };
@@ -57,7 +57,7 @@ fn token_keeps_first_hash_if_request_is_repeated() {
 }
 
 #[test]
-fn last_admin_token_without_expiry_cannot_be_revoked() {
+fn last_permanent_admin_token_cannot_be_revoked() {
     let mut line = Line::bare();
     add(&mut line, token("root", Role::Admin, 1));
     add(&mut line, NewToken { life_ms: Some(60_000), ..token("temp", Role::Admin, 2) });
@@ -97,7 +97,7 @@ fn token_use_is_recorded_once_per_hour() {
 }
 
 #[test]
-fn invalid_or_surplus_tokens_are_refused() {
+fn add_token_validates_input_and_enforces_limit() {
     let mut line = Line::bare();
     for name in ["", "ann: bob", "ann\nbob", "ann bob", &"x".repeat(49)] {
         let refused = add(&mut line, token(name, Role::Viewer, 1));

@@ -1,11 +1,11 @@
-//! Simulates a person in the kitchen, who answers questions truthfully and does the work that each answer implies.
+//! Simulates an operator who resolves incidents truthfully and does the physical work involved.
 
 use brigade_kitchen::{Command, Decision, PizzaId, Place, Question, Reply};
 
 use crate::line::Line;
 
 impl Line {
-    /// Answers all open questions truthfully, and does the work that each answer implies.
+    /// Resolves all open incidents truthfully, and does the physical work involved.
     pub fn answer_all(&mut self) {
         for incident in self.questions() {
             let still_open = self.questions().iter().any(|i| i.id == incident.id);

@@ -74,7 +74,7 @@ fn expired_assignment_lease_blocks_only_unstarted_backend_orders() {
 }
 
 #[test]
-fn order_acknowledged_and_revoked_in_same_answer_is_returned() {
+fn revocation_overrides_acknowledgement_in_same_response() {
     let mut line = line();
     line.assign("o1", &["plain"], 1);
     let acknowledged = line.kitchen().meta().feed_last;
@@ -101,7 +101,7 @@ fn revocation_of_older_assignment_is_ignored() {
 }
 
 #[test]
-fn repeated_assignment_creates_one_order() {
+fn assignment_is_idempotent() {
     let mut line = line();
     line.assign("o1", &["plain"], 1);
     assert_eq!(line.assign("o1", &["plain"], 1), Reply::Unchanged);
@@ -130,7 +130,7 @@ fn returned_order_can_be_assigned_again() {
 }
 
 #[test]
-fn assignment_with_id_of_local_order_is_returned() {
+fn assignment_conflicting_with_local_order_is_returned() {
     let mut line = line();
     acknowledge_all(&mut line);
     line.order("o1", &["plain"]);

@@ -167,7 +167,7 @@ fn with_order(line: &mut Line, n: u8, act: impl Fn(&mut Line, &str)) {
     }
 }
 
-/// Requests a remake of one of the open pizzas, which `n` selects.
+/// Requests a remake of the open pizza selected by `n`.
 fn remake(line: &mut Line, n: u8) {
     let pizzas: Vec<_> = line.kitchen().pizzas().map(|p| p.id).collect();
     if !pizzas.is_empty() {
@@ -198,7 +198,7 @@ fn direct(line: &mut Line, device: &str, directive: u8) {
     line.direct(device, directive);
 }
 
-/// Repairs all faults. Then advances time and answers all questions, until no work is left or the time limit is reached.
+/// Repairs all faults. Then advances time and resolves incidents until no work is left or the time limit is reached.
 pub fn heal(line: &mut Line) {
     line.trace.push("== all faults are repaired".to_owned());
     for name in DEVICES {

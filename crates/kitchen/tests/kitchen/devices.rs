@@ -1,5 +1,5 @@
-//! Tests devices that are adopted, quarantined or retired, that fail repeatedly, or that share an ID. The number above a test is its row
-//! in the failure catalogue (docs/develop/reliability.md).
+//! Tests device adoption, quarantine and retirement, including repeated failures and duplicate IDs. The number above a test is its row in
+//! the failure catalogue (docs/develop/reliability.md).
 
 use brigade_kitchen::{
     Command, DeviceKind, Directive, Event, Facts, Life, OrderStatus, PizzaState, Question, Refusal, Reply,
@@ -13,7 +13,7 @@ fn escalations(line: &Line) -> usize {
 
 // 20
 #[test]
-fn repeatedly_failing_robot_gets_longer_quarantines_and_one_escalation() {
+fn repeated_failures_lengthen_quarantine_and_escalate_once() {
     let mut line = Line::new(2, 1, 1, 0);
     line.configure(|s| s.remakes_max = 1_000);
     line.device("b1").faults.fail = 3;
@@ -52,7 +52,7 @@ fn robot_released_from_quarantine_works_again() {
 
 // 34
 #[test]
-fn devices_with_same_id_stay_in_quarantine_until_person_decides() {
+fn duplicate_device_id_is_quarantined_until_resolved() {
     let mut line = Line::new(2, 1, 1, 0);
     line.reboot("b1", 100);
     line.pass(1_000);
@@ -70,7 +70,7 @@ fn devices_with_same_id_stay_in_quarantine_until_person_decides() {
 
 // 34
 #[test]
-fn device_that_shared_its_id_works_after_restart() {
+fn device_with_duplicate_id_recovers_after_restart() {
     let mut line = Line::new(1, 1, 1, 0);
     line.reboot("b1", 100);
     line.pass(1_000);
@@ -78,8 +78,8 @@ fn device_that_shared_its_id_works_after_restart() {
     line.report_from_earlier_boot("b1");
     let asked = line.questions().iter().map(|i| i.question.text()).collect::<String>();
     assert!(asked.contains("restart the other one"), "{asked}");
-    // The device with the earlier boot ID stays on. The kitchen assumes that this boot has ended, so it asks the question again until the
-    // device is restarted.
+    // The device with the earlier boot ID stays on. The kitchen assumes that this boot has ended, so it keeps raising the incident until
+    // the device is restarted.
     let former = line.device("b1").boot - 1;
     line.device("b1").power_off();
     line.device("b1").power_on(former);
@@ -142,7 +142,7 @@ fn pending_device_receives_no_work_until_adopted() {
 }
 
 #[test]
-fn retiring_lost_oven_with_pizza_inside_does_not_block_order() {
+fn order_completes_after_lost_oven_is_retired() {
     let mut line = Line::new(1, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(PizzaState::Baking);

@@ -9,9 +9,9 @@ use crate::line::Line;
 use crate::model::ModelDevice;
 use crate::world::World;
 
-/// Time without messages, in milliseconds, after which a device receives no new work.
+/// A device that is silent for this many milliseconds becomes suspect and gets no new work.
 const SUSPECT_MS: Millis = 3_000;
-/// Time without messages, in milliseconds, after which a device is considered lost.
+/// A device that is silent for this many milliseconds is considered lost.
 const LOST_MS: Millis = 5_000;
 
 impl Line {

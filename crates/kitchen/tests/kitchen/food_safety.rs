@@ -145,7 +145,7 @@ fn pizza_cancelled_before_start_has_no_record() {
 }
 
 #[test]
-fn record_includes_decisions_by_people() {
+fn record_includes_operator_decisions() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["strict"]);
     while line.end_of("o1").is_none() {
@@ -181,7 +181,7 @@ fn replica_restored_from_rows_continues_hash_chain() {
 }
 
 #[test]
-fn new_hash_chain_is_started_if_data_directory_has_no_food_safety_record() {
+fn legacy_state_starts_new_hash_chain() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);

@@ -71,7 +71,7 @@ pub struct Line {
     pub worked_at: Millis,
     /// Simulated time stops as soon as the first open pizza reaches this state, even if the pizza would leave it immediately.
     pub stop_at: Option<PizzaState>,
-    /// If true, the main backend answers immediately whenever the kitchen is waiting for it.
+    /// If true, the main backend responds immediately whenever the kitchen is waiting for it.
     pub backend_answers: bool,
 }
 
@@ -212,7 +212,7 @@ impl Line {
         }
     }
 
-    /// Applies an answer from the main backend. It acknowledges the outcomes up to `acknowledged`, and allows backend orders to start
+    /// Applies a response from the main backend. It acknowledges the outcomes up to `acknowledged`, and allows backend orders to start
     /// during the next five minutes.
     pub fn apply_backend_answer(&mut self, acknowledged: u64) {
         let lease_until = self.now + 300_000;
@@ -257,7 +257,7 @@ impl Line {
         self.faults.push(why);
     }
 
-    /// Returns the first fault or violation with the end of the trace, or None if there has not been any.
+    /// Returns the first fault or violation, if any, followed by the tail of the trace.
     pub fn wrong(&self) -> Option<String> {
         let all: Vec<&String> = self.faults.iter().chain(&self.world.violations).collect();
         all.first().map(|first| format!("{first}\n{}", self.tail(400)))
@@ -287,7 +287,7 @@ impl Line {
         self.named.clear();
     }
 
-    /// Changes the site's settings.
+    /// Applies `change` to the site's settings.
     pub fn configure(&mut self, change: impl FnOnce(&mut Settings)) {
         let mut settings = self.kitchen().settings().clone();
         change(&mut settings);

@@ -30,7 +30,7 @@ pub struct ModelTask {
     moved: bool,
 }
 
-/// Simulated faults of a device.
+/// Fault injection settings for a device.
 #[derive(Clone, Debug, Default)]
 pub struct Faults {
     /// The device is disconnected, but continues with the tasks that its leases allow.
@@ -41,15 +41,15 @@ pub struct Faults {
     pub hung: bool,
     /// The device's motion and watchdog hang. The device still receives instructions, but its task never makes progress.
     pub frozen: bool,
-    /// Number of upcoming rounds in which the harness ignores the device's report, as if it had been lost. Heartbeats still arrive.
+    /// Number of upcoming rounds in which to drop the device's report. Heartbeats still arrive.
     pub mute: u32,
     /// Number of upcoming tasks that will fail.
     pub fail: u32,
     /// True if failing tasks drop the pizza.
     pub drops: bool,
-    /// Number of upcoming tasks that the device will refuse, and the result that it reports for them.
+    /// Number of upcoming tasks to refuse, and the result to report.
     pub refuse: Option<(u32, Option<CommandResult>)>,
-    /// Number of upcoming inspections that return a verdict other than PASS, and this verdict.
+    /// Number of upcoming inspections to override, and the verdict to return instead of PASS.
     pub verdicts: (u32, &'static str),
     /// Duration of tasks, as a percentage of the planned time.
     pub slow_percent: u64,
@@ -127,7 +127,7 @@ impl ModelDevice {
         !self.faults.cut && !self.faults.off
     }
 
-    /// Switches the device off. It stops all tasks and forgets everything.
+    /// Switches the device off. It stops all tasks and loses its state.
     pub fn power_off(&mut self) {
         self.faults.off = true;
         self.tasks.clear();
@@ -280,7 +280,7 @@ impl ModelDevice {
         self.tasks.values().filter(moves).filter_map(|t| t.task.params.oven.clone()).collect()
     }
 
-    /// Returns the time at which the device's state will next change, unless it receives a message before.
+    /// Returns the time of the device's next state change, assuming that no message arrives first.
     pub fn next_moment(&self) -> Option<Millis> {
         let moment = |t: &ModelTask| match t.state {
             TaskState::Waiting => Some(t.expires_at),
@@ -370,7 +370,7 @@ impl ModelDevice {
         }
     }
 
-    /// Completes the first half of a task, at the end of which the pizza is moved or the task fails.
+    /// Handles the midpoint of a task: moves the pizza, or fails the task.
     fn complete_first_half(&mut self, id: AttemptId, task: &ModelTask, world: &mut World) {
         if self.faults.fail > 0 {
             self.faults.fail -= 1;

@@ -1,5 +1,5 @@
-//! Tests the questions that people must answer, and the effects of the answers. Other orders never wait for an answer. The number above a
-//! test is its row in the failure catalogue (docs/develop/reliability.md).
+//! Tests manual incident resolution. An open incident must never block other orders. The number above a test is its row in the failure
+//! catalogue (docs/develop/reliability.md).
 
 use brigade_kitchen::{Decision, OrderStatus, PizzaState as S, Question, Refusal, Reply};
 
@@ -31,7 +31,7 @@ fn uncertain_pizza_does_not_delay_other_orders() {
 
 // 46
 #[test]
-fn decision_is_recorded_with_name_of_person() {
+fn resolving_incident_records_decision_and_actor() {
     let mut line = uncertain();
     let incident = line.questions()[0].id;
     assert!(matches!(line.decide(incident, Decision::Good), Reply::Refused(Refusal::Invalid { .. })));
@@ -60,7 +60,7 @@ fn pizza_found_in_idle_oven_is_remade() {
 }
 
 #[test]
-fn pizza_rejected_by_person_is_remade() {
+fn manually_rejected_pizza_is_remade() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["strict"]);
     line.until("a person is asked", |l| !l.questions().is_empty());

@@ -45,7 +45,7 @@ fn quote_predicts_time_until_order_is_ready() {
 }
 
 #[test]
-fn quote_is_none_if_recipe_or_required_device_is_missing() {
+fn quote_is_none_without_recipe_or_required_device() {
     let line = Line::new(1, 1, 1, 0);
     assert_eq!(line.kitchen().quote(&ids(&["hawaii"]), 0, None), None);
     assert_eq!(Line::new(1, 0, 1, 0).kitchen().quote(&ids(&["plain"]), 0, None), None);
@@ -64,7 +64,7 @@ fn quoted_time_is_shorter_for_higher_priority() {
 }
 
 #[test]
-fn order_that_would_be_too_late_is_refused_with_estimate() {
+fn unachievable_deadline_is_refused_with_estimate() {
     let mut line = Line::new(1, 1, 1, 0);
     line.configure(|s| s.admit_late_ms = 60_000);
     for n in 0..10 {
@@ -80,7 +80,7 @@ fn order_that_would_be_too_late_is_refused_with_estimate() {
 }
 
 #[test]
-fn kept_and_broken_promises_are_counted() {
+fn on_time_and_late_orders_are_counted() {
     let mut line = Line::new(1, 1, 1, 0);
     place(&mut line, "soon", &["plain"], 1);
     place(&mut line, "later", &["plain"], 600_000);
@@ -130,7 +130,7 @@ fn add_slow_finish_recipe(line: &mut Line) {
 }
 
 #[test]
-fn no_pizzas_burn_after_robot_loss_if_n_minus_one_is_strict() {
+fn strict_policy_prevents_burning_after_robot_loss() {
     let mut most = Vec::new();
     for policy in [NMinusOne::Off, NMinusOne::Strict] {
         let mut line = Line::new(4, 4, 2, 0);

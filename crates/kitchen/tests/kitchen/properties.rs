@@ -17,7 +17,7 @@ fn config() -> Config {
     Config { cases, failure_persistence: None, max_shrink_iters: 2_000, ..Config::default() }
 }
 
-/// Texts that must occur in the traces, one for each kind of event. If a text is missing, the random runs do not cover that event.
+/// Strings that must appear in the traces, one per kind of event. A missing string means that the random runs do not cover that event.
 const MUST_OCCUR: [&str; 21] = [
     "AttemptUnknown",
     "NEVER_NAMED",

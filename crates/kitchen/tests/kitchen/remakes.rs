@@ -1,5 +1,5 @@
-//! Tests remakes requested by a person. A remake is possible in every phase, and produces exactly one new pizza. Attempts at the old pizza
-//! whose outcome is unknown stay open.
+//! Tests remakes requested by a person. A remake is possible in every phase, and produces exactly one new pizza. The old pizza's attempts
+//! stay open while their outcome is unknown.
 
 use brigade_kitchen::{
     Command, Directive, Event, OrderStatus, PizzaId, PizzaState as S, Question, Refusal, Reply, Spoiled,
@@ -51,7 +51,7 @@ fn remake_is_possible_in_every_phase() {
 }
 
 #[test]
-fn requested_remake_is_recorded_but_not_counted_as_device_failure() {
+fn manual_remake_is_recorded_without_blaming_device() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
@@ -69,7 +69,7 @@ fn requested_remake_is_recorded_but_not_counted_as_device_failure() {
 }
 
 #[test]
-fn repeated_remake_request_produces_one_pizza() {
+fn remake_request_is_idempotent() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
@@ -116,7 +116,7 @@ fn remake_is_refused_if_pizza_is_not_in_progress() {
 }
 
 #[test]
-fn person_is_asked_to_remove_packed_pizza_if_it_is_remade() {
+fn remaking_packed_pizza_raises_removal_incident() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain", "plain"]);
     line.until("one of the two is packed", |l| l.kitchen().pizzas().any(|p| p.state == S::Packed));
@@ -132,7 +132,7 @@ fn person_is_asked_to_remove_packed_pizza_if_it_is_remade() {
 }
 
 #[test]
-fn lane_stays_blocked_during_remake_until_attempt_has_provably_ended() {
+fn remake_keeps_unconfirmed_attempt_open() {
     let mut line = Line::new(2, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until("the robot is working", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
@@ -150,7 +150,7 @@ fn lane_stays_blocked_during_remake_until_attempt_has_provably_ended() {
 }
 
 #[test]
-fn remake_beyond_limit_waits_for_person() {
+fn reaching_remake_limit_raises_incident() {
     let mut line = Line::new(1, 1, 1, 0);
     line.configure(|s| s.remakes_max = 2);
     line.order("o1", &["plain"]);
@@ -173,7 +173,7 @@ fn remake_beyond_limit_waits_for_person() {
 }
 
 #[test]
-fn question_about_location_is_closed_if_lost_pizza_is_remade() {
+fn remaking_lost_pizza_closes_location_incident() {
     let mut line = Line::new(2, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until("the load is under way", |l| {

@@ -50,7 +50,7 @@ fn pizza_still_good_after_outage_is_served() {
 }
 
 #[test]
-fn bake_during_outage_is_assessed_by_times_that_oven_reports() {
+fn burn_check_uses_oven_timestamps_after_outage() {
     for (ended_ms, expected) in [(30_000, vec![]), (50_000, vec![Spoiled::Burnt])] {
         let mut line = Line::new(1, 1, 1, 0);
         line.order("o1", &["plain"]);
@@ -66,7 +66,7 @@ fn bake_during_outage_is_assessed_by_times_that_oven_reports() {
 }
 
 #[test]
-fn pizza_that_oven_reports_as_overdue_is_discarded() {
+fn pizza_reported_overdue_is_discarded() {
     let mut line = baking(1, 1, 1);
     line.device("a1").faults.cut = true;
     line.until_state(S::Baked);
@@ -78,7 +78,7 @@ fn pizza_that_oven_reports_as_overdue_is_discarded() {
 }
 
 #[test]
-fn bake_times_are_unknown_in_food_safety_record_after_late_report() {
+fn late_report_records_bake_times_as_unknown() {
     let mut line = baking(1, 1, 1);
     line.device("oven1").ages = Some(Ages { began_ms: Some(40_000), ended_ms: Some(40_000), is_measured: false });
     line.outage(30_000);
@@ -108,7 +108,7 @@ fn only_burnt_pizza_is_discarded_after_outage() {
 }
 
 #[test]
-fn pizza_is_discarded_even_if_camera_rejects_it_late() {
+fn late_fail_verdict_discards_pizza() {
     let mut line = Line::new(1, 1, 1, 1);
     line.configure(|s| s.verdict_wait_ms = 1_000);
     line.order("o1", &["seen"]);
@@ -124,7 +124,7 @@ fn pizza_is_discarded_even_if_camera_rejects_it_late() {
 
 /// A second camera with the same ID was plugged in, so the kitchen assumed that the first one had rebooted.
 #[test]
-fn pizza_is_discarded_if_report_from_earlier_boot_rejects_it() {
+fn fail_verdict_from_earlier_boot_discards_pizza() {
     let mut line = Line::new(1, 2, 1, 1);
     line.order("o1", &["seen"]);
     line.until("it is being inspected", |l| {
@@ -147,7 +147,7 @@ fn is_running_inspection(attempt: &Attempt) -> bool {
 
 /// The oven took too long, so the time at which the bake ended does not prove that the pizza is good.
 #[test]
-fn slow_bake_is_assessed_by_its_start_time() {
+fn overlong_bake_is_detected_from_start_time() {
     let mut line = Line::new(1, 1, 1, 0);
     line.pass(100_000);
     line.order("o1", &["plain"]);
@@ -161,7 +161,7 @@ fn slow_bake_is_assessed_by_its_start_time() {
 }
 
 #[test]
-fn recipe_exceeding_limit_for_baking_time_is_refused() {
+fn recipe_exceeding_max_bake_time_is_refused() {
     let mut line = Line::new(1, 1, 1, 0);
     let of = |bake_ms| Command::PutRecipe { recipe: Recipe { bake_ms, ..quick("hot", Gate::None) } };
     assert!(
@@ -175,7 +175,7 @@ fn recipe_exceeding_limit_for_baking_time_is_refused() {
 }
 
 #[test]
-fn heat_is_switched_off_and_slot_is_emptied_after_cancelled_bake() {
+fn cancelling_bake_cuts_heat_and_empties_slot() {
     let mut line = baking(1, 1, 1);
     let pizza = line.pizza().id;
     line.cancel("o1");
@@ -202,7 +202,7 @@ fn operator_can_switch_off_oven() {
 }
 
 #[test]
-fn disputed_slot_is_not_used_until_person_has_checked_it() {
+fn disputed_slot_is_blocked_until_manually_cleared() {
     let mut line = Line::new(1, 2, 1, 0);
     line.device("oven1").faults.blind = true;
     line.order("o1", &["plain"]);
@@ -242,7 +242,7 @@ fn late_oven_report_after_failover_does_not_cause_dispute() {
 }
 
 #[test]
-fn order_is_completed_by_slow_robot_within_its_declared_limits() {
+fn slow_robot_within_declared_limits_completes_order() {
     let mut line = Line::new(0, 1, 1, 0);
     line.install_with("b1", brigade_kitchen::DeviceKind::BeforeOven, |facts| {
         for action in facts.actions.iter_mut().filter(|a| a.action == Action::Load) {

@@ -5,7 +5,7 @@ use brigade_kitchen::{CommandResult, Directive, Event, Life, OrderStatus, PizzaS
 
 use crate::line::Line;
 
-/// Returns the reasons why pizzas have been discarded, in order.
+/// Returns the discard reasons in chronological order.
 fn discards(line: &Line) -> Vec<Spoiled> {
     let reason = |e: &Event| match e {
         Event::PizzaDiscarded { reason, .. } => Some(*reason),
@@ -58,7 +58,7 @@ fn pizza_is_remade_if_robot_is_lost_during_prep() {
 
 // 3
 #[test]
-fn slot_is_released_if_robot_with_prepared_pizza_is_lost() {
+fn losing_robot_before_load_releases_slot() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("oven1").faults.mute = 100_000;
     line.order("o1", &["plain"]);
@@ -72,7 +72,7 @@ fn slot_is_released_if_robot_with_prepared_pizza_is_lost() {
 
 // 5
 #[test]
-fn other_oven_bakes_pizza_if_oven_is_lost_before_load() {
+fn bake_fails_over_if_oven_is_lost_before_load() {
     let mut line = Line::new(1, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Loading);
@@ -89,7 +89,7 @@ fn other_oven_bakes_pizza_if_oven_is_lost_before_load() {
 
 // 5
 #[test]
-fn order_is_completed_if_uncertain_pizza_is_found_on_robot() {
+fn order_completes_after_missing_pizza_reappears_on_robot() {
     let mut line = Line::new(1, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Loading);
@@ -107,7 +107,7 @@ fn order_is_completed_if_uncertain_pizza_is_found_on_robot() {
 
 // 2
 #[test]
-fn task_that_lease_may_have_listed_is_not_reassigned() {
+fn possibly_started_task_is_not_reassigned() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("b1").faults.mute = 100_000;
     line.order("o1", &["plain"]);
@@ -124,7 +124,7 @@ fn task_that_lease_may_have_listed_is_not_reassigned() {
 
 // 7
 #[test]
-fn disconnected_robot_blocks_slot_until_its_task_has_provably_ended() {
+fn disconnected_robot_blocks_slot_until_task_provably_ends() {
     let mut line = Line::new(1, 1, 2, 0);
     for robot in ["a1", "a2"] {
         line.device(robot).faults.slow_percent = 250;
@@ -179,7 +179,7 @@ fn pizza_is_remade_after_power_loss_during_load() {
 
 // 6
 #[test]
-fn other_robot_is_reserved_if_robot_reserved_for_unloading_is_lost() {
+fn exit_is_reassigned_if_reserved_robot_is_lost() {
     let mut line = at(S::Baking, 1, 1, 2);
     let reserved = line.pizza().exit.clone().expect("an exit").device.to_string();
     line.device(&reserved).faults.cut = true;
@@ -191,7 +191,7 @@ fn other_robot_is_reserved_if_robot_reserved_for_unloading_is_lost() {
 
 // 7
 #[test]
-fn other_robot_unloads_pizza_if_robot_is_lost_before_unload() {
+fn pending_unload_fails_over_to_another_robot() {
     let mut line = Line::new(1, 1, 2, 0);
     line.configure(|s| s.lease_ms = 1_000);
     line.order("o1", &["plain"]);
@@ -204,7 +204,7 @@ fn other_robot_unloads_pizza_if_robot_is_lost_before_unload() {
 
 // 8
 #[test]
-fn person_is_asked_to_remove_surplus_pizza_after_robot_is_lost_while_finishing() {
+fn surplus_pizza_from_lost_robot_raises_removal_incident() {
     let mut line = at(S::Finishing, 1, 1, 2);
     let robot = line.pizza().place().expect("a gripper").device.to_string();
     line.device(&robot).faults.cut = true;
@@ -237,7 +237,7 @@ fn remaining_robots_take_over_work_of_lost_robots() {
 
 // 10
 #[test]
-fn backend_orders_are_returned_if_last_before_oven_robot_is_lost() {
+fn losing_last_prep_robot_returns_unstarted_backend_orders() {
     let mut line = Line::new(1, 1, 1, 0);
     line.assign("begun", &["plain"], 1);
     line.until_state(S::Baking);
@@ -266,7 +266,7 @@ fn backend_orders_are_returned_if_last_before_oven_robot_is_lost() {
 
 // 11
 #[test]
-fn no_pizza_is_started_if_last_after_oven_robot_is_lost() {
+fn losing_last_after_oven_robot_blocks_new_pizzas() {
     let mut line = Line::new(2, 2, 1, 0);
     line.device("a1").faults.cut = true;
     line.pass(6_000);
@@ -280,7 +280,7 @@ fn no_pizza_is_started_if_last_after_oven_robot_is_lost() {
 
 // 11
 #[test]
-fn prepared_pizza_is_not_loaded_if_no_robot_can_unload_it() {
+fn pizza_is_not_loaded_without_unloading_robot() {
     let mut line = Line::new(1, 1, 1, 0);
     line.device("b1").faults.slow_percent = 200;
     line.order("o1", &["plain"]);
@@ -304,7 +304,7 @@ fn oven_failure_is_recorded_and_pizza_is_remade() {
 
 // 12
 #[test]
-fn oven_rebooted_during_bake_must_be_cleared_by_person() {
+fn oven_reboot_during_bake_requires_manual_clearing() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.reboot("oven1", 1_000);
     line.pass(1_000);
@@ -380,7 +380,7 @@ fn every_step_of_strict_recipe_is_inspected() {
 
 // 16
 #[test]
-fn inspection_without_camera_is_skipped_and_recorded_or_done_by_person() {
+fn inspection_without_camera_is_skipped_or_done_manually() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["seen"]);
     let mut line = ends_ready(line);
@@ -418,7 +418,7 @@ fn pizzas_do_not_burn_while_camera_refuses_tasks() {
 
 // 17
 #[test]
-fn robot_that_makes_no_progress_is_quarantined_and_replaced() {
+fn stuck_robot_is_quarantined_and_replaced() {
     let mut line = at(S::Prepping, 2, 1, 1);
     line.device("b1").faults.hung = true;
     line.until("b1 is stuck", |l| l.known("b1").life == Life::Stuck);
@@ -456,7 +456,7 @@ fn pizza_cancelled_in_oven_is_removed_once() {
 
 // 17
 #[test]
-fn attempt_is_not_considered_ended_before_longest_possible_lease_ends() {
+fn proof_deadline_uses_longest_lease_ever_configured() {
     let mut line = Line::new(2, 1, 1, 0);
     line.configure(|s| s.lease_ms = 30_000);
     line.order("o1", &["plain"]);
@@ -490,7 +490,7 @@ fn pizza_cancelled_during_unload_is_removed_once() {
 
 // 31
 #[test]
-fn lane_is_freed_if_refusal_and_cancellation_cross() {
+fn lane_is_freed_if_refusal_races_with_cancellation() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Loading);
@@ -507,7 +507,7 @@ fn lane_is_freed_if_refusal_and_cancellation_cross() {
 
 // 41
 #[test]
-fn late_oven_report_does_not_send_robot_to_empty_slot() {
+fn late_oven_report_causes_no_spurious_discard() {
     let mut line = at(S::Unloading, 1, 1, 2);
     // No node is in charge while the robot is taking the pizza out, and the oven's report is late.
     for id in ["oven1", "a1", "a2"] {
@@ -529,7 +529,7 @@ fn late_oven_report_does_not_send_robot_to_empty_slot() {
 
 // 18
 #[test]
-fn rebooted_robot_is_cleared_and_tested_before_its_trial_task() {
+fn rebooted_robot_is_cleared_and_tested_before_trial() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.reboot("b1", 500);
     line.pass(20_000);
@@ -609,7 +609,7 @@ fn robot_that_refuses_all_tasks_is_quarantined() {
 
 // 35
 #[test]
-fn item_that_fails_on_two_robots_waits_for_person() {
+fn item_failing_on_two_robots_raises_incident() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("b1").faults.fail = 1;
     line.device("b2").faults.fail = 1;
@@ -625,7 +625,7 @@ fn item_that_fails_on_two_robots_waits_for_person() {
 
 // 35
 #[test]
-fn order_fails_if_person_gives_up_item() {
+fn order_fails_if_operator_abandons_item() {
     let mut line = Line::new(2, 1, 1, 0);
     line.device("b1").faults.fail = 1;
     line.device("b2").faults.fail = 1;
@@ -641,7 +641,7 @@ fn order_fails_if_person_gives_up_item() {
 
 // 37
 #[test]
-fn baked_pizza_that_is_not_unloaded_burns_and_is_remade() {
+fn pizza_left_in_oven_burns_and_is_remade() {
     let mut line = at(S::Baking, 1, 1, 1);
     line.device("a1").faults.cut = true;
     line.pass(90_000);
@@ -652,7 +652,7 @@ fn baked_pizza_that_is_not_unloaded_burns_and_is_remade() {
 
 // 41
 #[test]
-fn only_pizzas_reported_by_oven_are_kept_after_cold_start() {
+fn cold_start_keeps_only_pizzas_confirmed_by_oven() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.take_charge(false);
     assert!(line.pizza().unmeasured);
@@ -670,7 +670,7 @@ fn only_pizzas_reported_by_oven_are_kept_after_cold_start() {
 
 // 41
 #[test]
-fn no_orders_are_lost_after_power_cut_in_whole_kitchen() {
+fn orders_survive_kitchen_wide_power_cut() {
     let mut line = Line::new(2, 2, 2, 1);
     line.order("o1", &["seen", "plain", "strict"]);
     line.pass(18_000);
@@ -691,7 +691,7 @@ fn no_orders_are_lost_after_power_cut_in_whole_kitchen() {
 
 // 42
 #[test]
-fn zone_stays_on_hold_after_emergency_stop_until_person_confirms_reset() {
+fn emergency_stop_holds_zone_until_reset_is_confirmed() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.device("b1").estop = true;
     line.pass(1_000);
@@ -708,7 +708,7 @@ fn zone_stays_on_hold_after_emergency_stop_until_person_confirms_reset() {
 
 // 25, 26
 #[test]
-fn no_pizzas_are_lost_if_leader_changes_in_any_phase() {
+fn pizzas_survive_leader_change_in_any_phase() {
     // `Baked` is not included, because a pizza enters and leaves that state within a single entry.
     let phases = [S::Prepping, S::Prepped, S::Loading, S::Baking, S::Unloading, S::Unloaded, S::Finishing, S::Finished];
     for state in phases {
@@ -723,7 +723,7 @@ fn no_pizzas_are_lost_if_leader_changes_in_any_phase() {
 
 // 36
 #[test]
-fn drained_robot_finishes_its_work_but_receives_no_new_tasks() {
+fn draining_robot_only_finishes_current_work() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.direct("b1", Directive::Drain);
     let mut line = ends_ready(line);
@@ -737,7 +737,7 @@ fn drained_robot_finishes_its_work_but_receives_no_new_tasks() {
 
 // 38
 #[test]
-fn more_time_is_reserved_for_slow_robot_to_unload_oven() {
+fn slow_robot_gets_longer_exit_reservation() {
     let mut line = Line::new(1, 1, 1, 0);
     line.device("a1").faults.slow_percent = 200;
     line.order("o1", &["plain"; 6]);

@@ -14,13 +14,12 @@ pub struct World {
     pub counter: Vec<PizzaId>,
     /// All pizzas that have ever been packed.
     pub packed: Vec<PizzaId>,
-    /// Attempts that have been started, and the device that started each of them.
+    /// Maps each started attempt to its device.
     pub started: BTreeMap<AttemptId, DeviceId>,
     /// Physical events that must never happen.
     pub violations: Vec<String>,
 }
 
-/// Returns a lane of a device.
 pub fn place(device: &DeviceId, lane: Lane) -> Place {
     Place { device: device.clone(), lane }
 }

@@ -1,4 +1,4 @@
-//! The actions that are possible in each state. The checker explores all orders in which they can happen. `Protocol` is the model.
+//! Defines the model, `Protocol`, and the actions enabled in each state. The checker explores every interleaving.
 
 use stateright::{Model, Property};
 
@@ -8,7 +8,7 @@ use super::guards::{Bounds, Guards};
 use super::properties;
 use super::state::{ATTEMPTS, BOTH, State};
 
-/// The protocol with these guards, explored within these bounds.
+/// The protocol model, parameterized by its guards and search bounds.
 #[derive(Clone, Copy, Debug)]
 pub struct Protocol {
     pub guards: Guards,
@@ -31,7 +31,7 @@ pub enum Action {
     RequestCancel { attempt: usize },
     /// A heartbeat passes the quorum-lease check.
     Admit { node: u8, device: u8 },
-    /// The controller continues after that check, and answers the heartbeat.
+    /// The controller resumes after the quorum-lease check and responds to the heartbeat.
     Answer { node: u8, device: u8 },
     /// `judge_one`: the leader considers the device LOST, proposes `JudgeDevice`, and sends it no more leases.
     Judge { device: u8 },

@@ -14,11 +14,11 @@ use super::properties::{ALONE, EARLIER_BOOT, FENCED, LEASED, ONCE, OVER};
 const FULL: Bounds = Bounds { lease: 2, max: 1, margin: 2, orphan: 0, tenures: 2, reboots: 1 };
 /// Bounds for tasks with `after`, which may still start up to two time units after their lease has ended.
 const AFTER: Bounds = Bounds { lease: 1, orphan: 2, reboots: 0, ..FULL };
-/// Bounds for guards that do not concern reboots.
+/// Bounds for guards that do not involve reboots.
 const SMALL: Bounds = Bounds { reboots: 0, ..FULL };
 /// Bounds for guards that do not depend on the length of spans.
 const SHORT: Bounds = Bounds { lease: 1, margin: 1, ..SMALL };
-/// Bounds for guards that concern neither reboots nor a second controller.
+/// Bounds for guards that involve neither reboots nor a second controller.
 const ONE_TENURE: Bounds = Bounds { tenures: 1, ..SMALL };
 
 /// Explores every state of the protocol with all guards, and checks all properties. Every event must occur, except those in `impossible`,
@@ -81,48 +81,48 @@ fn late_instruction_starts_task_if_start_lease_is_disabled() {
 }
 
 #[test]
-fn two_attempts_run_if_lease_is_measured_from_its_receipt() {
+fn attempts_overlap_if_lease_starts_on_receipt() {
     assert_violated(Guards { lease_from_sending: false, ..Guards::ALL }, ONE_TENURE, ALONE);
 }
 
 #[test]
-fn two_attempts_run_if_quorum_lease_is_disabled() {
+fn attempts_overlap_if_quorum_lease_is_disabled() {
     assert_violated(Guards { quorum_lease: false, ..Guards::ALL }, SHORT, ALONE);
 }
 
 #[test]
-fn two_attempts_run_if_leader_forgets_which_attempts_leases_listed() {
+fn attempts_overlap_if_granted_leases_are_not_tracked() {
     assert_violated(Guards { names_remembered: false, ..Guards::ALL }, ONE_TENURE, ALONE);
 }
 
 #[test]
-fn two_attempts_run_if_lost_device_receives_lease() {
+fn attempts_overlap_if_lost_device_receives_lease() {
     assert_violated(Guards { withheld: false, ..Guards::ALL }, ONE_TENURE, ALONE);
 }
 
 #[test]
-fn two_attempts_run_if_lease_lists_overdue_attempt() {
+fn attempts_overlap_if_lease_lists_overdue_attempt() {
     assert_violated(Guards { overdue_unnamed: false, ..Guards::ALL }, ONE_TENURE, ALONE);
 }
 
 #[test]
-fn two_attempts_run_if_step_is_reassigned_before_first_attempt_ends() {
+fn attempts_overlap_if_step_is_reassigned_without_proof() {
     assert_violated(Guards { proof: false, ..Guards::ALL }, ONE_TENURE, ALONE);
 }
 
 #[test]
-fn two_attempts_run_if_leases_from_former_tenure_are_ignored() {
+fn attempts_overlap_if_previous_tenure_leases_are_ignored() {
     assert_violated(Guards { former_names: false, ..Guards::ALL }, SHORT, ALONE);
 }
 
 #[test]
-fn attempt_is_considered_ended_too_early_if_margin_is_omitted() {
+fn attempt_times_out_prematurely_without_margin() {
     assert_violated(Guards { margin: false, ..Guards::ALL }, SMALL, ALONE);
     assert_violated(Guards { margin: false, ..Guards::ALL }, SMALL, OVER);
 }
 
 #[test]
-fn attempt_is_considered_ended_too_early_if_orphan_time_is_omitted() {
+fn attempt_times_out_prematurely_without_orphan_grace_period() {
     assert_violated(Guards { orphan: false, ..Guards::ALL }, AFTER, ALONE);
 }
 

@@ -1,5 +1,5 @@
-//! State of one controller, as in `crates/controller/src/leader/`: its epoch, its view of the kitchen, and the attempts that its leases
-//! have listed. A controller that does not know that it has been replaced continues with its last view.
+//! Models one controller, mirroring `crates/controller/src/leader/`. A deposed leader keeps acting on its stale view until it learns that
+//! it has been replaced.
 
 use super::guards::{Bounds, Guards};
 use super::kitchen::Kitchen;
@@ -7,10 +7,9 @@ use super::state::{ATTEMPTS, Span};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Controller {
-    /// Epoch of its tenure, or 0 while it is a follower.
+    /// Epoch of the controller's tenure, or 0 while it is a follower.
     pub epoch: u8,
-    /// The controller's last view of the kitchen, once it has been replaced. None while it is in charge, because it then sees the decisions
-    /// in the log.
+    /// Stale view of the kitchen, frozen when the controller was replaced. None while it is in charge and reads the log directly.
     pub view: Option<Kitchen>,
     /// How long ago another node was elected, if this controller's quorum lease may still be valid.
     pub replaced: Option<Span>,
@@ -21,14 +20,14 @@ pub struct Controller {
     pub named: [Option<Span>; ATTEMPTS],
     /// Devices that receive no leases.
     pub withheld: [bool; 2],
-    /// Devices for which `JudgeDevice` has been proposed but not applied, with the value of `named` at the time of the proposal.
+    /// Pending `JudgeDevice` proposal for each device, with a snapshot of `named` taken when it was proposed.
     pub judged: [Option<[Option<Span>; ATTEMPTS]>; 2],
-    /// Devices for which `DeadlinesDue` has been proposed but not applied, with the age of that entry.
+    /// Age of the pending `DeadlinesDue` proposal for each device.
     pub overdue: [Option<Span>; 2],
 }
 
 impl Controller {
-    /// Starts a new tenure. The controller forgets everything from earlier tenures.
+    /// Starts a new tenure, discarding all state from earlier ones.
     pub fn take_charge(&mut self, epoch: u8) {
         *self = Self { epoch, ..Self::default() };
     }
@@ -65,8 +64,8 @@ impl Controller {
         self.epoch > 0 && (lasts || !guards.quorum_lease)
     }
 
-    /// `lease::answer`: returns the attempts that this device is allowed to start now, as bits. Returns None if the device must not receive
-    /// a lease.
+    /// `lease::answer`: returns the attempts that this device is allowed to start now, as a bitmask. Returns None if the device must not
+    /// receive a lease.
     pub fn names(&mut self, device: u8, boot: u8, kitchen: &Kitchen, guards: &Guards) -> Option<u8> {
         let view = *self.sees(kitchen);
         let d = usize::from(device);

@@ -24,7 +24,7 @@ pub struct Task {
     pub runs: Span,
 }
 
-/// The part of a lease that a task remembers.
+/// Lease details stored with a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Named {
     pub epoch: u8,
@@ -87,7 +87,7 @@ impl Device {
         self.change(attempt, state)
     }
 
-    /// `apply_lease`: the waiting tasks that the lease lists may start until it ends. Other tasks may no longer start.
+    /// `apply_lease`: allows the listed tasks to start until the lease expires, and revokes that permission for all others.
     pub fn take_lease(&mut self, lease: &Lease, guards: &Guards, bounds: &Bounds) {
         self.see_epoch(lease.epoch, guards);
         let is_ours = lease.boot == self.boot || !guards.boot_check;
@@ -159,7 +159,7 @@ impl Device {
         true
     }
 
-    /// Reboots the device. It forgets everything, and all motion stops.
+    /// Reboots the device. It loses its state, and all motion stops.
     pub fn reboot(&mut self) {
         *self = Self { boot: self.boot + 1, ..Self::new() };
     }

@@ -1,5 +1,5 @@
 //! Clears data that no longer matters, so that equivalent states become equal. Otherwise, there would be too many states to check. Clearing
-//! data must never hide a violation. Each comment explains why it can't.
+//! data must never hide a violation. The comments below explain why each reduction is safe.
 
 use super::bus::{Cmd, Lease, Message, Op, Report};
 use super::controller::Controller;
@@ -21,8 +21,8 @@ impl State {
             leader.named[0] = None;
             (leader.judged, leader.overdue, leader.withheld) = ([None; 2], [None; 2], [false; 2]);
         }
-        // The waiting time before a proof starts with the last lease that listed the attempt. This lease is later than the start of the
-        // tenure, so the start no longer matters.
+        // Proof by time counts from the last lease that listed the attempt. That lease was granted after the tenure began, so the start of
+        // the tenure no longer matters.
         let is_named = leader.named[0].is_some();
         if is_over || is_named {
             self.kitchen.since = Span::MAX;

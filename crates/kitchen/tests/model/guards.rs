@@ -20,16 +20,15 @@ pub struct Guards {
     pub names_remembered: bool,
     /// A device that is considered lost receives no lease until it is live again (`Memory::withheld`).
     pub withheld: bool,
-    /// Leases do not list overdue attempts (`lease::answer`), because the waiting time before the proof starts with the entry that marks
-    /// them as overdue.
+    /// Leases do not list overdue attempts (`lease::answer`), because proof by time counts from the entry that marks them as overdue.
     pub overdue_unnamed: bool,
     /// Attempts on a lost device stay UNKNOWN until there is proof that they have ended (`Kitchen::doubt`).
     pub proof: bool,
     /// Attempts from a former tenure are treated as if leases had listed them until the end of that tenure (`Kitchen::doubt_attempts`).
     pub former_names: bool,
-    /// The time after which an attempt is proven to have ended includes a margin (`Kitchen::proof_by_time`).
+    /// The deadline for proof by time includes a safety margin (`Kitchen::proof_by_time`).
     pub margin: bool,
-    /// For tasks with `after`, this time also includes `orphan_ms` (`Kitchen::proof_by_time`).
+    /// For tasks with `after`, the deadline for proof by time also includes `orphan_ms` (`Kitchen::proof_by_time`).
     pub orphan: bool,
     /// Instructions are sent only after they have been committed and applied.
     pub commit_first: bool,
@@ -65,15 +64,15 @@ pub struct Bounds {
     pub margin: Span,
     /// `orphan_ms` for tasks with `after`; 0 if there are none.
     pub orphan: Span,
-    /// Number of tenures.
+    /// Maximum number of tenures.
     pub tenures: u8,
-    /// Number of reboots, over all devices.
+    /// Maximum number of reboots across all devices.
     pub reboots: u8,
 }
 
 impl Bounds {
-    /// Returns the time after which an attempt is proven to have ended (proof d), measured from the last lease that listed it: lease +
-    /// watchdog + margin, plus `orphan_ms` for tasks with `after`.
+    /// Returns the wait required for proof by time (d), measured from the last lease that listed the attempt: lease + watchdog + margin,
+    /// plus `orphan_ms` for tasks with `after`.
     pub fn proof(&self, guards: &Guards) -> Span {
         let margin = if guards.margin { self.margin } else { 0 };
         let orphan = if guards.orphan { self.orphan } else { 0 };

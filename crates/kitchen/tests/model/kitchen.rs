@@ -1,5 +1,5 @@
-//! The replicated decisions, as in `crates/kitchen/src/`: the node in charge, the attempts at one step, and the proofs that they have
-//! ended. Replicas that have applied the same entries have made the same decisions.
+//! Models the replicated state machine in `crates/kitchen/src/` for a single step of one pizza. Replicas that have applied the same entries
+//! have made the same decisions.
 
 use super::device::TaskState;
 use super::guards::{Bounds, Guards};
@@ -77,7 +77,7 @@ impl Attempt {
         !self.is_cancelled && !matches!(self.state, AttemptState::Unknown | AttemptState::Over(_))
     }
 
-    /// `end_attempt`. Data that only an open attempt needs is cleared, so that equivalent situations have the same state.
+    /// Mirrors `end_attempt`. Data that only an open attempt needs is cleared, so that equivalent situations have the same state.
     fn end(&mut self, outcome: Outcome) {
         let state = AttemptState::Over(outcome);
         *self = Self { device: self.device, boot: 0, epoch: 0, state, proof_in: 0, is_cancelled: false };
@@ -90,7 +90,7 @@ impl Kitchen {
         Self { epoch: 1, since: Span::MAX, attempts: [None; ATTEMPTS], devices: [Known::default(); 2] }
     }
 
-    /// Returns the node in charge. The two take turns, and node 0 has the first epoch.
+    /// Returns the node in charge. The two nodes take turns, and node 0 has the first epoch.
     pub fn node(&self) -> u8 {
         (self.epoch + 1) % 2
     }
@@ -112,7 +112,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns the view of a node that does not know that it has been replaced: the outbox, without ages.
+    /// Returns a deposed leader's stale view: the outbox, without ages.
     pub fn as_seen_by_former_leader(mut self) -> Self {
         self.since = 0;
         self.attempts.iter_mut().flatten().for_each(|attempt| attempt.proof_in = 0);
@@ -188,7 +188,7 @@ impl Kitchen {
 }
 
 impl Attempt {
-    /// `merge_task` and `merge_missing`.
+    /// Mirrors `merge_task` and `merge_missing`.
     fn merge(&mut self, task: TaskState) {
         match (task, self.state) {
             (TaskState::Waiting, AttemptState::Planned) => self.state = AttemptState::Accepted,

@@ -1,11 +1,11 @@
 //! A small model of dispatch, epochs, leases, proofs and reassignment. The tests check every reachable state.
 //!
-//! It consists of two controllers that are in charge alternately, the log that they share, two robots, and one step of one pizza. The bus
-//! loses, duplicates, delays and reorders messages without limit, and a controller can pause anywhere. Names in the model match those in
-//! the code that it mirrors: crates/controller/src/leader/{lease,dispatch,serve,monitor}.rs,
+//! It consists of two controllers that take turns in charge, their shared log, two robots, and one step of one pizza. The bus loses,
+//! duplicates, delays and reorders messages without limit, and a controller can pause anywhere. Names in the model match those in the code
+//! that it mirrors: crates/controller/src/leader/{lease,dispatch,serve,monitor}.rs,
 //! crates/kitchen/src/{devices/liveness,work/doubt,work/merge,work/opening}.rs and crates/device/src/session/.
 //!
-//! docs/develop/testing.md lists its assumptions about time and its omissions. The model does not run the real code.
+//! See docs/develop/testing.md for the timing assumptions and limitations. The model does not run the real code.
 
 mod actions;
 mod bus;

@@ -1,4 +1,4 @@
-//! Properties that must always hold, and events that must be possible, because a model in which nothing happens proves nothing.
+//! Safety and reachability properties. The reachability checks ensure that the safety properties do not hold vacuously.
 
 use stateright::Property;
 

@@ -1,4 +1,4 @@
-//! The state that is checked: the decisions in the log, two controllers, two devices, and the bus between them.
+//! The model's state: the replicated decisions, two controllers, two devices, and the message bus.
 
 use super::bus::Bus;
 use super::controller::Controller;
@@ -7,8 +7,7 @@ use super::kitchen::Kitchen;
 
 /// A span of time. A lease lasts one or two units.
 ///
-/// A state contains no absolute times. It contains only how long ago something happened, up to the age at which this no longer matters.
-/// This keeps the number of states finite.
+/// States store ages instead of absolute times, and each age is capped once it no longer matters. This keeps the state space finite.
 pub type Span = u8;
 
 /// Number of attempts at the step. They are numbered from 0.
@@ -24,7 +23,7 @@ pub struct State {
     pub kitchen: Kitchen,
     pub controllers: [Controller; 2],
     pub devices: [Device; 2],
-    /// All messages that have been sent and can still matter.
+    /// In-flight messages that can still have an effect.
     pub bus: Bus,
     /// Physical events that the properties check.
     pub record: Record,
@@ -33,13 +32,13 @@ pub struct State {
 /// Events that the properties check. No part of the protocol reads them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Record {
-    /// How often each attempt was started, on any device.
+    /// Number of times each attempt was started, across all devices.
     pub starts: [u8; ATTEMPTS],
     /// A device started a task under a lower epoch than the highest it had seen.
     pub below_fence: bool,
     /// A device started a task that no valid lease listed.
     pub unleased: bool,
-    /// Number of reboots, over all devices.
+    /// Number of reboots across all devices.
     pub reboots: u8,
 }
 

@@ -42,7 +42,7 @@ impl Acceptor {
         Self::of(builder.with_no_client_auth().with_cert_resolver(identity), &[])
     }
 
-    /// Creates an acceptor for connections between replicas. It rejects clients without a certificate from this CA.
+    /// Creates an acceptor for connections between replicas. It rejects clients without a certificate from the CA in `authority`.
     pub fn for_peers(authority: &Path, identity: Arc<Identity>) -> Result<Self, Error> {
         let verifier = WebPkiClientVerifier::builder_with_provider(roots(authority)?, provider()).build();
         let form = |why: String| Error::Form { path: authority.to_owned(), what: "CA certificate", why };

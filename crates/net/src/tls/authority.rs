@@ -20,7 +20,7 @@ use super::Error;
 pub const AUTHORITY_DAYS: i64 = 3_650;
 /// Validity of other certificates, in days: the longest that all browsers accept.
 pub const CERTIFICATE_DAYS: i64 = 825;
-/// New certificates are backdated by this time, so that machines whose clocks are behind accept them immediately.
+/// How far to backdate new certificates, so that machines whose clocks are behind accept them immediately.
 const BACKDATED_BY: Duration = Duration::hours(1);
 
 /// A certificate authority.
@@ -30,7 +30,7 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Loads the CA from these files, or creates a new one with this name if the certificate does not exist.
+    /// Loads the CA from `certificate` and `key`. If the certificate does not exist, creates a new CA called `name`.
     pub fn open(certificate: &Path, key: &Path, name: &str) -> Result<Self, Error> {
         if certificate.exists() { Self::load(certificate, key) } else { Self::create(certificate, key, name) }
     }
@@ -65,7 +65,7 @@ impl Authority {
         &self.certificate
     }
 
-    /// Creates a key and a certificate for these names and addresses, and writes both files.
+    /// Creates a key and a certificate for the host names and IP addresses in `names`, and writes both files.
     pub fn issue(&self, owner: &str, names: &[String], certificate: &Path, key: &Path) -> Result<(), Error> {
         let pair = KeyPair::generate().map_err(make)?;
         let mut params = CertificateParams::new(names).map_err(make)?;
@@ -92,7 +92,7 @@ fn make(why: rcgen::Error) -> Error {
     Error::Make(why.to_string())
 }
 
-/// Writes a file that everyone can read.
+/// Writes a world-readable file.
 pub fn write(path: &Path, text: &str) -> Result<(), Error> {
     write_with_mode(path, text, files::PUBLIC)
 }

@@ -1,4 +1,4 @@
-//! Client-side TLS: the trusted CAs, and the certificate that the client presents.
+//! Client-side TLS: verifies servers against the trusted CAs, and presents a client certificate where required.
 
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -11,9 +11,9 @@ use rustls::{ClientConfig, RootCertStore};
 use super::Identity;
 use super::{Error, provider, roots};
 
-/// Default time limit for opening a TCP connection.
+/// Default TCP connect timeout.
 #[cfg(feature = "server")]
-const CONNECT_LIMIT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Settings for outgoing connections. Clones share the session cache.
 #[derive(Clone, Debug)]
@@ -37,7 +37,7 @@ impl Dialer {
         Self { config: config.clone(), scheme: "http" }
     }
 
-    /// Creates a dialer that trusts the CAs in this file.
+    /// Creates a dialer that trusts the CAs in the file `authority`.
     pub fn trusting(authority: &Path) -> Result<Self, Error> {
         Ok(Self { config: client(roots(authority)?), scheme: "https" })
     }
@@ -50,12 +50,12 @@ impl Dialer {
         Self { config: client(Arc::new(roots)), scheme: "https" }
     }
 
-    /// Creates a dialer that trusts the CAs in this file, or those in the system's trust store if there is no file.
+    /// Creates a dialer that trusts the CAs in `authority`, falling back to the system's trust store if it is None.
     pub fn trusting_or_public(authority: Option<&Path>) -> Result<Self, Error> {
         authority.map_or_else(|| Ok(Self::public()), Self::trusting)
     }
 
-    /// Creates a dialer for these URLs: plain if none of them uses TLS, otherwise like `trusting_or_public`.
+    /// Creates a dialer for `urls`: plain if none of them uses TLS, otherwise like `trusting_or_public`.
     pub fn towards<'a>(urls: impl IntoIterator<Item = &'a str>, authority: Option<&Path>) -> Result<Self, Error> {
         match urls.into_iter().any(|url| url.starts_with("https://") || url.starts_with("mqtts://")) {
             true => Self::trusting_or_public(authority),
@@ -87,7 +87,7 @@ impl Dialer {
     #[cfg(feature = "server")]
     pub fn http(&self) -> reqwest::ClientBuilder {
         let builder = reqwest::Client::builder().tls_backend_preconfigured((*self.config).clone());
-        builder.no_proxy().http1_only().tcp_nodelay(true).connect_timeout(CONNECT_LIMIT)
+        builder.no_proxy().http1_only().tcp_nodelay(true).connect_timeout(CONNECT_TIMEOUT)
     }
 
     /// Returns the TLS configuration, for MQTT.

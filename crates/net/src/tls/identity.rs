@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use super::authority::Summary;
 use super::{Error, certificates, read};
 
-/// Interval at which the files are checked.
+/// How often to check the certificate and key files for changes.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A certificate with its private key.
@@ -31,7 +31,7 @@ struct Loaded {
     seen: ModifiedTimes,
 }
 
-/// Modification times of both files. If either changes, the files are read again.
+/// Modification times of the certificate and key files. A change to either triggers a reload.
 type ModifiedTimes = [Option<SystemTime>; 2];
 
 /// Omits the key, so that it never appears in logs.
@@ -92,7 +92,7 @@ impl ResolvesClientCert for Identity {
     }
 }
 
-/// Checks the files regularly until `stop` is cancelled, and exports the expiry times as metrics.
+/// Polls for renewed certificates until `stop` is cancelled, and exports the expiry times as metrics.
 pub async fn follow(identities: Vec<Arc<Identity>>, stop: CancellationToken) {
     loop {
         for identity in &identities {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Acceptor, CA, Dialer, Error, Identity, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA};
 
-/// The certificates of one node, and the connections that use them.
+/// A node's certificates, with the dialers and acceptors built from them.
 #[derive(Clone, Debug)]
 pub struct Node {
     /// Certificate for clients and devices.
@@ -14,7 +14,7 @@ pub struct Node {
     pub peer: Arc<Identity>,
     /// Dialer for brokers and for the APIs of other replicas.
     pub dialer: Dialer,
-    /// Dialer for connections to other replicas, with certificates on both sides.
+    /// Dialer for connections to other replicas, using mutual TLS.
     pub peers: Dialer,
     /// Acceptor for the API and the web page.
     pub acceptor: Acceptor,

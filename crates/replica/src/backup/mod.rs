@@ -35,7 +35,7 @@ pub struct Summary {
     pub kitchen: String,
     /// Index of the last log entry that the backup includes.
     pub index: u64,
-    /// Wall-clock time of that entry, in milliseconds since 1970. Shows the age of the backup.
+    /// Wall-clock time of the last included entry, in milliseconds since 1970. Shows the age of the backup.
     pub wall: u64,
     /// The kitchen's rules version.
     pub rules: Rules,
@@ -47,7 +47,7 @@ pub struct Summary {
     pub food_safety_records: u64,
     /// Number of records in the audit log.
     pub audit_records: u64,
-    /// Size of the file.
+    /// File size in bytes.
     pub bytes: u64,
 }
 
@@ -108,7 +108,7 @@ pub enum Error {
 
 impl RaftNode {
     /// Writes a backup of this replica's current state, and returns the writer. Blocks until the backup is complete.
-    /// Its speed is limited, so that orders are not delayed.
+    /// Writes are throttled to avoid delaying orders.
     pub fn back_up<W: Write>(&self, to: W) -> io::Result<W> {
         let store = self.store()?;
         let view = store.db.snapshot();

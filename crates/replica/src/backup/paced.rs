@@ -1,4 +1,4 @@
-//! Limits the speed of a backup, so that it does not delay orders. At full speed, it would keep one processor core and the disk busy.
+//! Throttles backups so that they do not delay orders. An unthrottled backup would saturate one CPU core and the disk.
 
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// Maximum speed of a backup. At this speed, a backup of a million orders takes half a minute.
 const BYTES_PER_SECOND_MAX: f64 = 64.0 * 1_048_576.0;
 
-/// A writer that is limited to `BYTES_PER_SECOND_MAX`.
+/// A writer throttled to `BYTES_PER_SECOND_MAX`.
 pub(super) struct Paced<W> {
     to: W,
     began: Instant,

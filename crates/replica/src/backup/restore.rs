@@ -27,7 +27,7 @@ use super::super::store::{ARCHIVE, STATE, Store, key};
 use super::super::types::{LogId, StoredMembership, Vote};
 use super::{Error, Summary, verify};
 
-/// Assumed maximum number of log entries per second since `OLDEST_S`. No disk can commit more.
+/// Upper bound on the rate of log entries since `OLDEST_S`. No disk can commit faster.
 const INDICES_PER_SECOND: u64 = 1_000;
 /// 2023-11-14, in seconds since 1970. No kitchen is older.
 const OLDEST_S: u64 = 1_700_000_000;

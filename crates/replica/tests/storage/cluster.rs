@@ -1,4 +1,4 @@
-//! Tests elections, replication and restarts, and requests to a follower or to a leader without a majority.
+//! Tests elections, replication and restarts. Also covers requests to followers and to isolated leaders.
 
 use brigade_kitchen::{Command, Epoch, Reply};
 use brigade_replica::{ProposeError, Role};
@@ -7,7 +7,7 @@ use futures::FutureExt;
 use super::support::{Cluster, command, wait_for};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cluster_of_three_continues_after_loss_of_leader() {
+async fn three_node_cluster_survives_leader_loss() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let first = cluster.write().await;
     cluster.wait_until_applied(first.index).await;

@@ -43,7 +43,7 @@ async fn write_median(leader: &RaftNode, writes: usize) -> Duration {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs a quiet machine"]
-async fn write_takes_at_most_eight_times_as_long_as_sync() {
+async fn write_latency_is_at_most_8x_sync_latency() {
     let before = sync_median();
     let mut cluster = Cluster::start(3, use_normal_timeouts).await;
     let leader = cluster.leader().await;
@@ -89,7 +89,7 @@ async fn measure_quorum_age_of_healthy_leader() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs a quiet machine"]
-async fn measure_time_until_next_write_after_leader_change() {
+async fn measure_write_downtime_during_leader_change() {
     for way in ["shutdown", "transfer"] {
         let mut times = vec![];
         for _ in 0..5 {

@@ -29,7 +29,7 @@ async fn removing_replica_is_rejected_if_too_few_voters_respond() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn interrupted_replacement_of_dead_replica_can_be_repeated() {
+async fn interrupted_replica_replacement_can_be_retried() {
     let mut cluster = Cluster::reserve(5, |_| ()).await;
     cluster.start_only([1, 2, 3]).await;
     let index = cluster.write().await.index;
@@ -93,7 +93,7 @@ async fn invalid_replacement_is_rejected() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cluster_of_two_rejects_writes_while_one_replica_is_down() {
+async fn two_node_cluster_needs_both_nodes_for_writes() {
     let mut cluster = Cluster::start(2, |options| options.propose_limit = Duration::from_millis(1_500)).await;
     let index = cluster.write().await.index;
     cluster.wait_until_applied(index).await;

@@ -55,7 +55,7 @@ async fn replica_refuses_to_start_with_damaged_write_ahead_log() {
 
 /// The damaged last record contains only rows of the state, which are rebuilt from the Raft log.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn damaged_end_of_write_ahead_log_is_dropped_if_no_acknowledged_data_is_lost() {
+async fn corrupt_wal_tail_without_acknowledged_data_is_dropped() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     let last = cluster.write().await.index;
     cluster.stop(1).await;
@@ -87,7 +87,7 @@ async fn replica_refuses_to_start_without_its_write_ahead_log() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn replica_refuses_to_start_with_old_copy_of_database() {
+async fn replica_refuses_to_start_with_stale_database() {
     let mut cluster = stopped().await;
     let (db, copy) = (cluster.dir(1).join("db"), cluster.dir(1).join("copy"));
     copy_dir(&db, &copy);
@@ -112,7 +112,7 @@ async fn replica_refuses_to_start_without_its_identity_file() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn replica_refuses_to_start_with_directory_of_other_node_or_cluster() {
+async fn replica_refuses_to_start_with_foreign_data_directory() {
     let cluster = stopped().await;
     let mut options = cluster.options(1);
     options.cluster = "another".to_owned();
@@ -126,7 +126,7 @@ async fn replica_refuses_to_start_with_directory_of_other_node_or_cluster() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn replica_refuses_to_start_with_database_from_other_disk() {
+async fn replica_refuses_to_start_with_foreign_database() {
     let (here, there) = (stopped().await, stopped().await);
     let db = here.dir(1).join("db");
     fs::remove_dir_all(&db).unwrap();
@@ -193,7 +193,7 @@ async fn wiped_replica_does_not_count_towards_majority() {
 /// The leader remembers which entries each replica has acknowledged, so it detects an old copy even if the version
 /// number of the identity file does not reveal it. Without this check, openraft would panic on the leader.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn replica_that_lost_acknowledged_entry_stops_but_leader_continues() {
+async fn losing_acknowledged_entry_stops_follower_but_not_leader() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let index = cluster.write().await.index;
     cluster.wait_until_applied(index).await;

@@ -84,7 +84,7 @@ impl Cluster {
         options
     }
 
-    /// Starts a member on its disk and port.
+    /// Starts a member with its assigned data directory and port.
     pub async fn run(&mut self, id: NodeId) -> Result<RaftNode, Error> {
         self.run_with(self.options(id)).await
     }

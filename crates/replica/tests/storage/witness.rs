@@ -63,7 +63,7 @@ async fn witness_votes_but_never_takes_charge() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn witness_supplies_entries_that_restarted_node_lacks() {
+async fn restarted_node_catches_up_from_witness() {
     let took = restart_node_lacking_entries(with_witness).await;
     println!("the node that lacked entries became the leader {took:?} after its start");
 }
@@ -85,7 +85,7 @@ fn with_witness_and_normal_timeouts(options: &mut Options) {
     (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (50, 150, 300);
 }
 
-/// Restarts a node that lacks entries, and returns how long it took until that node was the leader.
+/// Restarts a node with an outdated log, and returns the time it took to become the leader.
 async fn restart_node_lacking_entries(tune: fn(&mut Options)) -> Duration {
     let mut cluster = Cluster::start(3, tune).await;
     let hand_back = tokio::spawn(keep_handing_back(cluster.node(WITNESS).clone()));
@@ -115,7 +115,7 @@ async fn restart_node_lacking_entries(tune: fn(&mut Options)) -> Duration {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn witness_leads_only_if_no_other_node_is_elected_in_time() {
+async fn witness_leads_only_as_last_resort() {
     let mut cluster = Cluster::start(3, with_witness).await;
     let hand_back = tokio::spawn(keep_handing_back(cluster.node(WITNESS).clone()));
     for _ in 0..3 {
@@ -150,7 +150,7 @@ async fn witness_leads_only_if_no_other_node_is_elected_in_time() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn maintenance_is_refused_for_last_node_that_can_take_charge() {
+async fn last_eligible_node_cannot_enter_maintenance() {
     let mut cluster = Cluster::start(3, with_witness).await;
     let leader = eligible_leader(&cluster).await;
     let index = leader.propose(command(), None).await.unwrap().index;

@@ -24,14 +24,14 @@ use super::{Failure, Out, Session, text};
 use crate::web::rfc3339;
 
 /// Timeout for each request.
-const LIMIT: Duration = Duration::from_secs(10);
-/// Number of the latest Raft log entries whose events are collected. It equals the API's page size.
-const BACK: u64 = 1_000;
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Number of recent Raft log entries to collect events from. Matches the API's page size.
+const RECENT_ENTRIES: u64 = 1_000;
 
-/// A replica's view of the cluster.
+/// Name of the file that holds a replica's view of the cluster.
 const CLUSTER: &str = "cluster.json";
 
-/// Files in the archive, each with the request that provides its content. `AFTER` is replaced by a log index.
+/// Maps each file in the archive to the API path it is fetched from. `AFTER` is a placeholder for a log index.
 const REQUESTS: [(&str, &str); 17] = [
     ("livez.txt", "/livez"),
     ("readyz.json", "/readyz"),
@@ -54,10 +54,10 @@ const REQUESTS: [(&str, &str); 17] = [
 
 #[derive(Clone, Debug, Args)]
 pub struct DebugBundle {
-    /// Write the archive to this file. [default: brigade-KITCHEN-TIME.tar.gz in the current directory]
+    /// Output file. [default: brigade-KITCHEN-TIME.tar.gz in the current directory]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Include this node configuration without its secrets; repeatable.
+    /// Node configuration file to include, with secrets redacted; repeatable.
     #[arg(long = "config", value_name = "FILE")]
     configs: Vec<PathBuf>,
 }
@@ -77,7 +77,7 @@ struct Replica {
 pub async fn run(session: &Session, bundle: &DebugBundle, out: Out<'_>) -> Result<(), Failure> {
     let (urls, unreachable) = match session.client.get("/v1/cluster").await {
         Ok(cluster) => (members(session.client.urls(), &cluster), None),
-        // An archive is useful even if no replica is reachable: it contains the reasons.
+        // An archive is useful even if no replica is reachable: it records the connection errors.
         Err(failure @ Failure::Unreachable { .. }) => (session.client.urls().to_vec(), Some(failure)),
         Err(failure) => return Err(failure),
     };
@@ -131,11 +131,11 @@ async fn ask(client: &Client, url: &str) -> Replica {
     let mut replica = Replica { url: url.to_owned(), files: Vec::new(), missing: Vec::new() };
     let mut after = 0;
     for (name, path) in REQUESTS {
-        match client.read(url, &path.replace("AFTER", &after.to_string()), LIMIT).await {
+        match client.read(url, &path.replace("AFTER", &after.to_string()), TIMEOUT).await {
             Ok(text) => {
                 replica.files.push((name.to_owned(), text));
                 if name == CLUSTER {
-                    after = replica.cluster()["log"]["applied"].as_u64().unwrap_or(0).saturating_sub(BACK);
+                    after = replica.cluster()["log"]["applied"].as_u64().unwrap_or(0).saturating_sub(RECENT_ENTRIES);
                 }
             }
             Err(why) => {
@@ -158,7 +158,7 @@ fn configuration(path: &Path, number: usize) -> Result<File, Failure> {
     Ok((format!("config/{number}-{name}"), text))
 }
 
-/// Describes the archive: its replicas, and their missing files.
+/// Builds the archive's manifest, which lists each replica and any files that could not be fetched from it.
 fn about(wall: &str, replicas: &[Replica]) -> Value {
     let replica = |replica: &Replica| {
         let missing: Vec<Value> =

@@ -21,13 +21,13 @@ use crate::protocol::{DeviceId, Id, Lane};
 use crate::{files, secret};
 use passwords::Passwords;
 
-/// Files in the directory. They have the same names on the brokers' machines.
+/// Names of the generated mosquitto files. The same names are used on the broker hosts.
 const PASSWORDS: &str = "brigade.passwd";
 const RULES: &str = "brigade.acl";
 const CONFIGURATION: &str = "brigade.conf";
 /// File with the controllers' password, for `broker_user.password_file` in every node's configuration.
 const CONTROLLER: &str = "controller-password";
-/// User name of the controllers if the configuration has none.
+/// MQTT user name of the controllers if `broker_user` is not configured.
 const CONTROLLER_USER: &str = "controller";
 /// IDs that have a special meaning in MQTT topics. A device with such an ID could impersonate another participant.
 const RESERVED_IDS: [&str; 2] = ["all", "ctl"];
@@ -37,25 +37,25 @@ pub struct Enrol {
     /// Device ID, also used as the device's MQTT user name.
     #[arg(required_unless_present = "controller")]
     id: Option<DeviceId>,
-    /// Read the kitchen's name and brokers from any node's configuration (TOML).
+    /// Any node's configuration file (TOML), used for the kitchen name and brokers.
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Write the files to this directory (created if missing).
+    /// Output directory (created if missing).
     #[arg(long, value_name = "DIR", default_value = "mosquitto")]
     dir: PathBuf,
-    /// Set the directory of mosquitto's files on the brokers' machines.
+    /// Configuration directory of mosquitto on the broker hosts.
     #[arg(long, value_name = "DIR", default_value = "/etc/mosquitto")]
     broker_dir: PathBuf,
-    /// Set the kind of device.
+    /// Kind of device.
     #[arg(long, value_enum, required_unless_present = "controller")]
     kind: Option<Kind>,
-    /// List the device's grippers, slots or views by number, separated by commas, such as 0,1. [default: 0]
+    /// Comma-separated lane numbers (grippers, slots or camera views), such as 0,1. [default: 0]
     #[arg(long = "lane", value_name = "NUMBER", value_delimiter = ',')]
     lanes: Vec<Lane>,
-    /// Set the stages that the camera inspects, separated by commas.
+    /// Comma-separated stages that the camera inspects.
     #[arg(long = "stage", value_name = "ID", value_delimiter = ',')]
     stages: Vec<Id>,
-    /// Set the device's zone.
+    /// Zone that the device is in.
     #[arg(long, value_name = "ID")]
     zone: Option<Id>,
     /// Create a new key, and invalidate the old key.
@@ -70,7 +70,7 @@ pub struct Enrol {
 pub struct Unenrol {
     /// Device ID.
     id: DeviceId,
-    /// Change the files in this directory.
+    /// Directory containing the files written by `enrol`.
     #[arg(long, value_name = "DIR", default_value = "mosquitto")]
     dir: PathBuf,
 }
@@ -103,7 +103,7 @@ impl Kind {
     }
 }
 
-/// Enrols a device or the controllers. Repeating this updates the files but keeps the keys.
+/// Enrols a device or the controllers. Enrolling again updates the files but keeps the keys.
 pub fn enrol(session: &Session, enrol: &Enrol, out: Out<'_>) -> Result<(), Failure> {
     let config = Config::read(&enrol.config).map_err(|why| Failure::Enrol(why.to_string()))?;
     let controller = config.broker_user.as_ref().map_or(CONTROLLER_USER, |user| user.name.as_str());
@@ -215,9 +215,9 @@ fn create_key(enrol: &Enrol, id: &DeviceId, passwords: &Passwords) -> Result<Str
 enum Written {
     /// The file did not exist and was written.
     New,
-    /// The file exists and has the same text.
+    /// The file already exists with the same contents.
     Same,
-    /// The file exists with a different text, and is kept.
+    /// The file already exists with different contents, and was left untouched.
     Differs,
 }
 

@@ -53,7 +53,7 @@ impl Passwords {
         self.is_changed |= self.lines.len() < before;
     }
 
-    /// Writes the file if any password has changed. Returns true in that case.
+    /// Writes the file if any password has changed, and returns whether it did.
     pub fn write(&self, path: &Path) -> io::Result<bool> {
         if self.is_changed {
             let text: String = self.lines.iter().map(|line| format!("{line}\n")).collect();
@@ -79,7 +79,7 @@ mod tests {
     const OF_MOSQUITTO: &str = "$7$101$XdEi1VXyeYDZXFoG$qZ2TsaR7XJ3x7kkVC2crjU1zxw5U4x/LcLk3ytBMucTgNSkrfx/4N5mKlIiGmfOhZUtTEHPAr/Txxz45YmkzpQ==";
 
     #[test]
-    fn other_lines_and_unchanged_keys_are_kept() {
+    fn update_preserves_comments_and_unchanged_entries() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("passwd");
         std::fs::write(&path, format!("# ours\nann:{OF_MOSQUITTO}\nrobot10:old\n")).unwrap();

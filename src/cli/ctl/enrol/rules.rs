@@ -8,11 +8,11 @@ use crate::config::Config;
 
 const RULES: &str = include_str!("../../../../cluster/mosquitto.acl");
 const CONFIGURATION: &str = include_str!("../../../../cluster/mosquitto.conf");
-/// Names that are replaced in the examples.
+/// Placeholder values in the example files, replaced with the kitchen's own.
 const KITCHEN: &str = "main-street";
 const CONTROLLER: &str = "\nuser controller\n";
 const FOLDER: &str = "/etc/mosquitto/";
-/// First line of the part that is the same for every kitchen.
+/// First line of the configuration section that all kitchens share.
 const COMMON: &str = "allow_anonymous false\n";
 
 /// Returns the access rules for a kitchen.

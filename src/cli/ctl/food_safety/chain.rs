@@ -16,9 +16,9 @@ const HEADER: (&str, &str) = ("format,seq,", ",previous,hash");
 pub struct Checked {
     /// Number of records in the file.
     pub records: u64,
-    /// Number of the first record; 0 in an empty file.
+    /// Sequence number of the first record; 0 in an empty file.
     pub first: u64,
-    /// Number of the last record.
+    /// Sequence number of the last record.
     pub last: u64,
     /// Hash of the last record; `GENESIS` in an empty file.
     pub hash: String,

@@ -30,7 +30,7 @@ pub enum FoodSafety {
         /// End before this UTC date or time.
         #[arg(long)]
         to: Option<String>,
-        /// Write the records to this file. [default: standard output]
+        /// Output file. [default: standard output]
         #[arg(long)]
         out: Option<PathBuf>,
     },
@@ -58,7 +58,7 @@ pub async fn run(session: &Session, what: FoodSafety, out: Out<'_>) -> Result<()
     }
 }
 
-/// Exports to a file that gets its final name only when it is complete, so that a partial export can't be mistaken for a complete one.
+/// Exports to a temporary file and renames it when done, so that a partial export can't be mistaken for a complete one.
 async fn export_to(session: &Session, from: Option<String>, to: Option<String>, path: &Path) -> Result<usize, Failure> {
     let mut part = path.as_os_str().to_owned();
     part.push(".part");
@@ -106,7 +106,7 @@ async fn verify(session: &Session, path: &Path, live: bool, out: Out<'_>) -> Res
     session.print(out, &said, |said| sentence(&checked, said["behind"].as_u64()))
 }
 
-/// Returns how many records the kitchen has stored since the file's last record. The inner error describes a difference.
+/// Returns how many records the kitchen has stored since the file's last record. The inner error describes a mismatch.
 async fn compare(session: &Session, checked: &Checked) -> Result<Result<u64, String>, Failure> {
     let cursor = checked.last.saturating_sub(1);
     let page = session.client.get(&format!("/v1/food-safety?limit=1&cursor={cursor}")).await?;

@@ -1,4 +1,4 @@
-//! Draws a screen. Drawing is a pure function of the screen, so that tests can compare the result.
+//! Renders the view. Rendering is a pure function of `Screen`, so tests can compare the output with golden files.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -11,7 +11,7 @@ use super::paint::Tone;
 use super::rows::{self, Table};
 use super::screen::{PANES, Pane, Screen};
 
-/// Keys and their effects, as shown in the help.
+/// Key bindings, as shown in the help.
 const KEYS: [(&str, &str); 6] = [
     ("q, Esc, Ctrl-C", "quit"),
     ("1 to 5, Tab, arrows", "switch panes"),

@@ -7,7 +7,7 @@ use super::super::{alarm, text};
 use super::paint::Tone;
 use super::screen::Screen;
 
-/// Returns both lines, or the alarm if no replica controls the kitchen.
+/// Returns the two header lines, or the alarm if no replica controls the kitchen.
 pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
     if screen.seen.is_cut_off {
         let red = |line| Line::from(Span::styled(format!(" {line}"), screen.style(Tone::Bad)));
@@ -16,7 +16,7 @@ pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
     vec![standing(screen), figures(screen)]
 }
 
-/// Returns a stage's name with the number of its executors that are up and the total number, for example `ovens 3/4`.
+/// Formats a stage's name and its available and total executors, for example `ovens 3/4`.
 pub fn stage(screen: &Screen, name: &str, stage: &str) -> String {
     let capacity = &screen.seen.kitchen["capacity"][stage];
     format!("{name} {}/{}", text(capacity, "/up"), text(capacity, "/of"))

@@ -1,4 +1,4 @@
-//! Describes the line of devices: robots before the ovens, ovens, robots after the ovens, and cameras, each with its current work.
+//! Builds the overview rows that show what each robot, oven and camera is doing.
 
 use std::collections::BTreeMap;
 
@@ -67,7 +67,7 @@ pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
     of_kind(screen, kind).flat_map(of).collect()
 }
 
-/// Returns a row for each oven slot, with the time until the pizza in it is baked or, after that, until it burns.
+/// Returns a row for each oven slot. An occupied slot counts down until its pizza is baked, and then until it burns.
 pub fn ovens(screen: &Screen) -> Vec<Cell> {
     let pizzas = pizzas(screen);
     let of = |oven: &Value| {

@@ -1,4 +1,4 @@
-//! Reads the kitchen's state from one replica, and switches to another if that replica is dead, slow or cut off.
+//! Reads the kitchen's state from one replica, and fails over to another if it is down, slow or partitioned.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::super::client::Client;
 
 /// Timeout for each request. It is short, so that the view soon switches to another replica if one hangs.
-const LIMIT: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// State of the kitchen, as returned by one replica's API.
 #[derive(Clone, Debug, Default)]
@@ -31,12 +31,12 @@ pub struct Seen {
     pub is_cut_off: bool,
 }
 
-/// The known replicas, and the position of the replica to read from next.
+/// Tracks the known replicas and which one to read from next.
 pub struct Link<'a> {
     client: &'a Client,
     urls: Vec<String>,
     at: usize,
-    /// Leader at the last read.
+    /// Leader reported by the most recent read.
     leader: Option<u64>,
     /// URLs that have failed to respond since `leader` last changed.
     failed: BTreeSet<String>,
@@ -83,12 +83,12 @@ impl<'a> Link<'a> {
             orders: self.ask(url, "/v1/orders?status=open&order=oldest&limit=100&consistency=stale").await?,
             incidents: self.ask(url, "/v1/incidents?open=true&consistency=stale").await?,
             statistics: self.ask(url, "/v1/statistics?consistency=stale").await?,
-            is_cut_off: self.client.read(url, "/readyz", LIMIT).await.is_err(),
+            is_cut_off: self.client.read(url, "/readyz", TIMEOUT).await.is_err(),
         })
     }
 
     async fn ask(&self, url: &str, path: &str) -> Result<Value, String> {
-        let text = self.client.read(url, path, LIMIT).await?;
+        let text = self.client.read(url, path, TIMEOUT).await?;
         serde_json::from_str(&text).map_err(|error| error.to_string())
     }
 

@@ -36,7 +36,7 @@ const PRINTED: (u16, u16) = (80, 24);
 
 #[derive(Clone, Debug, Args)]
 pub struct Top {
-    /// Refresh the data at this interval in milliseconds.
+    /// Refresh interval in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 500, value_parser = clap::value_parser!(u64).range(100..=60_000))]
     every_ms: u64,
     /// Print one screen of 80 × 24 characters and exit.

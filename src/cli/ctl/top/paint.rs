@@ -4,7 +4,7 @@ use ratatui::style::{Color, Modifier, Style};
 
 use super::screen::Screen;
 
-/// Meaning of a piece of text.
+/// Semantic style of a piece of text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Tone {
     /// Normal.
@@ -23,7 +23,7 @@ pub enum Tone {
 }
 
 impl Screen {
-    /// Returns the style for a tone. The whole screen is dim if its data is outdated.
+    /// Returns the style for a tone. The whole screen is dimmed while its data is stale.
     pub fn style(&self, tone: Tone) -> Style {
         let style = match (tone, self.has_colours) {
             (Tone::Plain, _) => Style::new(),

@@ -20,12 +20,12 @@ pub struct Table {
     pub rows: Vec<Row>,
 }
 
-/// Formats a time that counts down, corrected by the age of the data.
+/// Formats a countdown, adjusted for the age of the data.
 pub fn remaining(screen: &Screen, value: &Value, pointer: &str) -> String {
     shifted(value, pointer, -screen.age_ms)
 }
 
-/// Formats a time that counts up, corrected by the age of the data.
+/// Formats an elapsed time, adjusted for the age of the data.
 fn elapsed(screen: &Screen, value: &Value, pointer: &str) -> String {
     shifted(value, pointer, screen.age_ms)
 }

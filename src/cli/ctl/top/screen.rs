@@ -1,4 +1,4 @@
-//! State of the view, and the keys that change it.
+//! View state and key handling.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
@@ -29,20 +29,20 @@ pub const PANES: [(Pane, &str); 5] = [
     (Pane::Incidents, "incidents"),
 ];
 
-/// Everything that is drawn.
+/// All state needed to draw a frame.
 #[derive(Clone, Debug, Default)]
 pub struct Screen {
     /// Result of the last successful read.
     pub seen: Seen,
-    /// Age of that result in milliseconds.
+    /// Age of `seen`, in milliseconds.
     pub age_ms: i64,
-    /// Reason why the latest read failed. None if it succeeded.
+    /// Error from the latest read, if it failed.
     pub error: Option<String>,
     pub pane: Pane,
     /// Number of rows scrolled off the top.
     pub scroll: usize,
     pub shows_help: bool,
-    /// False if NO_COLOR is set.
+    /// False if NO_COLOR is set and not empty.
     pub has_colours: bool,
 }
 

@@ -23,7 +23,7 @@ pub enum Input {
     Size,
 }
 
-/// Terminal controlled by this program. Dropping the value restores the terminal.
+/// Guard that owns the terminal and restores it when dropped.
 pub struct Terminal {
     terminal: DefaultTerminal,
     ended: Arc<AtomicBool>,

@@ -48,7 +48,7 @@ fn every_pane_matches_golden_file() {
 }
 
 #[test]
-fn reason_is_shown_and_countdowns_continue_after_connection_is_lost() {
+fn lost_connection_shows_error_and_keeps_countdowns_running() {
     let error = Some("http://10.0.0.12:7400: Connection refused (os error 111)".to_owned());
     let lost = Screen { error, age_ms: 7_300, ..dinner() };
     assert_matches_golden_file("lost", &lost, (80, 24));
@@ -66,7 +66,7 @@ fn alarm_is_shown_if_no_replica_controls_kitchen() {
 }
 
 #[test]
-fn panes_can_be_drawn_without_data_and_at_any_size() {
+fn panes_handle_missing_data_and_any_terminal_size() {
     for pane in PANES.map(|(pane, _)| pane) {
         for size in [(1, 1), (2, 3), (10, 4), (40, 10), (79, 23), (300, 100)] {
             print(&Screen { pane, ..Screen::default() }, size);
@@ -83,7 +83,7 @@ fn scrolling_stops_at_last_full_page() {
 }
 
 #[test]
-fn faults_are_shown_in_reverse_video_if_colours_are_off() {
+fn faults_use_reverse_video_when_colours_are_disabled() {
     use ratatui::backend::TestBackend;
     use ratatui::style::{Color, Modifier};
     let screen = Screen { has_colours: false, ..dinner() };

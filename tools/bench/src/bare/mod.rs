@@ -19,16 +19,16 @@ use super::process;
 use brigade_net::loopback::Claim;
 
 /// Maximum time for the three nodes to elect a leader.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Results of the measurement.
+/// Results of the bare log benchmark.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
-    /// One result for each number of clients.
+    /// One result per concurrency level.
     pub(super) steps: Vec<Step>,
 }
 
-/// Measures each number of clients for `span`.
+/// Runs the benchmark for `span` at each concurrency level.
 pub(super) async fn measure(span: Duration) -> Result<Figures> {
     let dir = tempfile::tempdir()?;
     let claim = Claim::of(6)?;
@@ -60,7 +60,7 @@ fn start(dir: &Path, addresses: &[SocketAddr]) -> Result<Vec<Child>> {
 
 /// Waits until a node accepts writes, and returns its address.
 async fn leader(addresses: &[SocketAddr]) -> Result<SocketAddr> {
-    let limit = Instant::now() + PATIENCE;
+    let limit = Instant::now() + TIMEOUT;
     while Instant::now() < limit {
         for address in addresses {
             let Ok(mut connection) = Connection::open(*address).await else { continue };
@@ -70,10 +70,10 @@ async fn leader(addresses: &[SocketAddr]) -> Result<SocketAddr> {
         }
         sleep(Duration::from_millis(50)).await;
     }
-    bail!("the bare log accepted no writes within {} s", PATIENCE.as_secs())
+    bail!("the bare log accepted no writes within {} s", TIMEOUT.as_secs())
 }
 
-/// A client that writes one entry after another.
+/// A client that writes entries sequentially.
 struct Writer(Connection);
 
 impl WriteClient for Writer {

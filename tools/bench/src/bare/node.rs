@@ -26,13 +26,13 @@ pub const PATH: &str = "/entry";
 /// Arguments of `bare-replica`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
-    /// Number of this node, starting at 1
+    /// Node ID, starting at 1
     #[arg(long)]
     node: u64,
     /// Peer addresses of all nodes
     #[arg(long, value_delimiter = ',')]
     peers: Vec<SocketAddr>,
-    /// Address on which this node listens for clients
+    /// Listen address for client requests
     #[arg(long)]
     listen: SocketAddr,
     /// Directory for the log

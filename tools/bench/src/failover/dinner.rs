@@ -25,10 +25,10 @@ const ROBOTS: usize = 8;
 const OVENS: usize = 16;
 /// Target number of open orders.
 const OPEN_ORDERS: usize = 90;
-/// Maximum time for completing the last orders.
-const LAST_ORDERS: Duration = Duration::from_secs(180);
+/// Timeout for draining the remaining orders.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(180);
 
-/// A busy kitchen.
+/// A kitchen under continuous load.
 pub(super) struct BusyKitchen {
     pub(super) open: RunningKitchen,
     /// The line file, which restarted devices read again.
@@ -38,9 +38,9 @@ pub(super) struct BusyKitchen {
     pub(super) at_broker: BTreeMap<DeviceId, usize>,
     /// Highest epoch of any instruction so far.
     pub(super) epoch: u64,
-    /// Number of different epochs seen in instructions.
+    /// Number of distinct epochs seen in instructions.
     pub(super) epochs_seen: u64,
-    /// Number of these epochs that were caused by trials.
+    /// Number of epoch changes caused by trials.
     pub(super) epochs_caused: u64,
     accepted: Arc<Mutex<Vec<Placed>>>,
     stop_ordering: CancellationToken,
@@ -102,7 +102,7 @@ impl BusyKitchen {
         self.stop_ordering.cancel();
         self.customers.await?;
         let placed = self.accepted.lock().expect("no task panics while holding this lock").clone();
-        let limit = Instant::now() + LAST_ORDERS;
+        let limit = Instant::now() + DRAIN_TIMEOUT;
         while self.open.client.open_orders().await != Some(0) && Instant::now() < limit {
             self.open.processes.revive()?;
             self.open.client.retry_items_that_fail().await;

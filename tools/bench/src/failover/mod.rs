@@ -53,9 +53,8 @@ impl Fault {
 /// Results of the trials.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Figures {
-    /// Time from the fault until a device receives an instruction. After the loss of a leader, instructions from earlier epochs are
-    /// ignored. After the loss of only a broker, all instructions are ignored except those that reach one of its devices through another
-    /// broker.
+    /// Time from the fault until a device receives an instruction. After a leader failure, only instructions from a new epoch count. After
+    /// a broker-only failure, only instructions to devices that failed over to another broker count.
     pub(super) instructed_ms: BTreeMap<Fault, Spread>,
     /// Number of trials in which no device was instructed within ten seconds.
     pub(super) silent: BTreeMap<Fault, usize>,

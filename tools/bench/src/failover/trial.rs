@@ -1,4 +1,4 @@
-//! One trial: wait until the kitchen is healthy, inject a fault, wait for an instruction, and repair the fault.
+//! Runs one failover trial: waits until the kitchen is healthy, injects a fault, waits for an instruction, and repairs the fault.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -17,7 +17,7 @@ use super::{Fault, PATIENCE};
 const RECOVERY_MAX: Duration = Duration::from_secs(60);
 /// Maximum lag at which a replica is considered caught up, in log entries.
 const LAG: u64 = 20;
-/// Time limit for each step of the health check.
+/// Timeout for each step of the health check.
 const CHECK_STEP_MAX: Duration = Duration::from_millis(500);
 /// Maximum random delay before a fault, in milliseconds. The delay ensures that faults can occur at any point between two heartbeats.
 const FAULT_DELAY_MS_MAX: u64 = 200;

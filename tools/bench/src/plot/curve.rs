@@ -11,7 +11,7 @@ use plotters::prelude::*;
 /// Width and height in pixels.
 const SIZE: (u32, u32) = (760, 420);
 
-/// Colours that people with colour blindness can distinguish (Okabe and Ito).
+/// Colour-blind-safe palette (Okabe and Ito).
 const COLOURS: [RGBColor; 7] = [
     RGBColor(0, 114, 178),
     RGBColor(213, 94, 0),
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_rise_to_100_percent() {
+    fn cumulative_distribution_reaches_100_percent() {
         assert_eq!(shares(&[3.0, 5.0]), [(3.0, 0.0), (3.0, 50.0), (5.0, 50.0), (5.0, 100.0)]);
         assert_eq!(shares(&[]), []);
     }

@@ -24,9 +24,9 @@ use brigade_net::loopback::Claim;
 
 const PUT: &str = "/v3/kv/put";
 /// Maximum time for an election.
-const PATIENCE: Duration = Duration::from_secs(30);
-/// Interval at which new puts are sent to each surviving member after the leader is killed. The puts don't wait for each other, so a stuck
-/// put does not delay the others.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// Interval at which new puts are sent to each surviving member after the leader is killed. The puts run concurrently, so a stuck put does
+/// not delay the others.
 const RETRY_INTERVAL: Duration = Duration::from_millis(10);
 /// Time for a restarted member to catch up.
 const CATCH_UP: Duration = Duration::from_secs(2);
@@ -106,7 +106,7 @@ impl Members {
 
     /// Waits until a member is the leader, and returns its index.
     async fn leader(&self) -> Result<usize> {
-        let limit = Instant::now() + PATIENCE;
+        let limit = Instant::now() + TIMEOUT;
         while Instant::now() < limit {
             for member in 0..3 {
                 let asked = timeout(Duration::from_millis(500), status(self.client_address(member))).await;
@@ -118,7 +118,7 @@ impl Members {
             }
             sleep(Duration::from_millis(20)).await;
         }
-        bail!("etcd elected no leader within {} s", PATIENCE.as_secs())
+        bail!("etcd elected no leader within {} s", TIMEOUT.as_secs())
     }
 
     /// Kills the leader, measures the time until another member acknowledges a put, and restarts the killed member.
@@ -129,8 +129,8 @@ impl Members {
         self.children[leader].start_kill()?;
         let mut puts = JoinSet::new();
         let took = loop {
-            if killed.elapsed() > PATIENCE {
-                bail!("etcd accepted no puts within {} s", PATIENCE.as_secs());
+            if killed.elapsed() > TIMEOUT {
+                bail!("etcd accepted no puts within {} s", TIMEOUT.as_secs());
             }
             for survivor in &survivors {
                 puts.spawn(put(*survivor));
@@ -175,7 +175,7 @@ fn body(key: &str) -> String {
     json!({ "key": BASE64_STANDARD.encode(key), "value": BASE64_STANDARD.encode(VALUE) }).to_string()
 }
 
-/// A client that sends one put after another.
+/// A client that sends puts sequentially.
 struct Putter {
     connection: Connection,
     name: usize,
@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn member_is_leader_if_it_reports_itself_as_leader() {
+    fn leader_is_identified_by_matching_member_id() {
         let status = |leader: &str| json!({ "header": { "member_id": "17" }, "leader": leader });
         assert!(leads(&status("17")));
         assert!(!leads(&status("18")));

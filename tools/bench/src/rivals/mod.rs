@@ -1,5 +1,5 @@
-//! The compared systems: etcd, NATS JetStream and RabbitMQ. Each one is measured if it is installed, and runs as three processes on this
-//! machine. The client code, numbers of clients and payload size are the same as for orders. The file for each system describes its setup.
+//! Benchmarks the baseline systems that are installed: etcd, NATS JetStream and RabbitMQ. Each runs as three processes on this machine.
+//! The load generator, concurrency levels and payload size are the same as for orders. See each submodule for its setup.
 
 mod etcd;
 mod nats;
@@ -18,9 +18,9 @@ use super::load::Step;
 const VALUE: [u8; 128] = [b'7'; 128];
 
 /// Divisor for the number of failover trials, because each trial takes seconds. It is also the minimum number of trials.
-const FEWER: u32 = 5;
+const TRIALS_DIVISOR: u32 = 5;
 
-/// Results of the measurement.
+/// Results for all baseline systems.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Figures {
     pub(super) etcd: Rival,
@@ -31,14 +31,14 @@ pub(super) struct Figures {
 /// Results for one system.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Rival {
-    /// Reason why there are no figures.
+    /// Reason the system was skipped, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) left_out: Option<String>,
-    /// Installed release.
+    /// Installed version.
     pub(super) version: String,
     /// Durability guaranteed by an acknowledgement.
     pub(super) durability: String,
-    /// One result for each number of clients.
+    /// One result per concurrency level.
     pub(super) steps: Vec<Step>,
     /// Time from killing the leader until another node acknowledges a write, with default timeouts.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -53,7 +53,7 @@ impl Rival {
 
 /// Measures every installed system. If one can't be measured, the reason is recorded, and the others are still measured.
 pub(super) async fn measure(span: Duration, trials: u32, stop: &CancellationToken) -> Result<Figures> {
-    let trials = (trials / FEWER).max(FEWER);
+    let trials = (trials / TRIALS_DIVISOR).max(TRIALS_DIVISOR);
     let or_reason = |measured: Result<Rival>| measured.unwrap_or_else(|error| Rival::left_out(format!("{error:#}")));
     let mut figures = Figures::default();
     if !stop.is_cancelled() {

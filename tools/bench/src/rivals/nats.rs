@@ -2,7 +2,7 @@
 //!
 //! A message is published with a reply subject, and is counted when the stream acknowledges that a majority has stored it. Releases before
 //! 2.10, such as the one in Debian 12, can't sync each message to disk (`sync_interval: always`). With these releases, an acknowledged
-//! message may exist only in the page cache. The report says so.
+//! message may exist only in the page cache. The report notes this caveat.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -21,7 +21,7 @@ use super::{Rival, VALUE, version};
 use brigade_net::loopback::Claim;
 
 /// Maximum time for the servers to form a cluster and create the stream.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const STREAM: &str = r#"{"name":"bench","subjects":["bench"],"num_replicas":3,"storage":"file","retention":"limits"}"#;
 
 /// Measures NATS, or returns the reason why it can't be measured.
@@ -78,7 +78,7 @@ fn start(program: &Path, dir: &Path, addresses: &[SocketAddr], n: usize, syncs: 
 
 /// Waits until the servers have formed a cluster, creates the stream, and returns the client address of its leader.
 async fn place_stream(addresses: &[SocketAddr]) -> Result<SocketAddr> {
-    let limit = Instant::now() + PATIENCE;
+    let limit = Instant::now() + TIMEOUT;
     let mut last_error = String::new();
     while Instant::now() < limit {
         match timeout(Duration::from_secs(5), created(addresses)).await {
@@ -88,7 +88,7 @@ async fn place_stream(addresses: &[SocketAddr]) -> Result<SocketAddr> {
         }
         sleep(Duration::from_millis(200)).await;
     }
-    bail!("NATS did not create the stream within {} s: {last_error}", PATIENCE.as_secs())
+    bail!("NATS did not create the stream within {} s: {last_error}", TIMEOUT.as_secs())
 }
 
 async fn created(addresses: &[SocketAddr]) -> Result<SocketAddr> {
@@ -101,7 +101,7 @@ async fn created(addresses: &[SocketAddr]) -> Result<SocketAddr> {
     addresses.get(number).copied().context("the leader is not one of these servers")
 }
 
-/// A client that publishes one message after another.
+/// A client that publishes messages sequentially.
 struct Publisher {
     stream: BufReader<TcpStream>,
     inbox: String,

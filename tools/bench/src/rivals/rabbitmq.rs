@@ -24,7 +24,7 @@ use brigade_net::loopback::Claim;
 /// The server script. Debian's wrapper in /usr/sbin would switch to another user.
 const SERVER: &str = "/usr/lib/rabbitmq/bin/rabbitmq-server";
 /// Maximum time for a node to start. Erlang loads hundreds of modules.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Measures RabbitMQ, or returns the reason why it can't be measured.
 pub(super) async fn measure(span: Duration) -> Result<Rival> {
@@ -58,7 +58,7 @@ pub(super) async fn measure(span: Duration) -> Result<Rival> {
     Ok(Rival { left_out: None, version: first.server, durability, steps, killed_ms: None })
 }
 
-/// Assigns a purpose to each of the claimed addresses.
+/// Maps the reserved addresses to the nodes' listeners and epmd.
 struct Ports<'a>(&'a [SocketAddr]);
 
 impl Ports<'_> {
@@ -116,7 +116,7 @@ fn start(dir: &Path, ports: &Ports, n: usize) -> Result<Child> {
 }
 
 async fn wait_until_listening(address: SocketAddr, children: &mut [Child]) -> Result<()> {
-    let limit = Instant::now() + PATIENCE;
+    let limit = Instant::now() + TIMEOUT;
     while TcpStream::connect(address).await.is_err() {
         for child in children.iter_mut() {
             if let Some(status) = child.try_wait()? {
@@ -124,14 +124,14 @@ async fn wait_until_listening(address: SocketAddr, children: &mut [Child]) -> Re
             }
         }
         if Instant::now() > limit {
-            bail!("RabbitMQ did not start within {} s", PATIENCE.as_secs());
+            bail!("RabbitMQ did not start within {} s", TIMEOUT.as_secs());
         }
         sleep(Duration::from_millis(100)).await;
     }
     Ok(())
 }
 
-/// A client that sends one message after another.
+/// A client that sends messages sequentially.
 struct Sender {
     stream: BufReader<TcpStream>,
     server: String,
@@ -162,7 +162,7 @@ impl Sender {
         Ok(())
     }
 
-    /// Reads the next frame. Fails if it has another command.
+    /// Reads the next frame. Fails if its command is not `wanted`.
     async fn expect_frame(&mut self, wanted: &str) -> Result<String> {
         let mut bytes = Vec::new();
         self.stream.read_until(0, &mut bytes).await?;
@@ -201,7 +201,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frame_contains_headers_and_ends_with_zero() {
+    fn frame_has_headers_and_nul_terminator() {
         let sent = frame("SEND", &["destination:/q", "receipt:7"], b"x");
         assert_eq!(sent, b"SEND\ndestination:/q\nreceipt:7\n\nx\0");
         let response = "RECEIPT\nreceipt-id:7";

@@ -75,7 +75,7 @@ mod tests {
     use crate::testing::{call, cancel, history, place, placed, refused, show, shown};
 
     #[test]
-    fn later_read_showing_acknowledged_order_is_allowed() {
+    fn consistent_and_concurrent_reads_pass() {
         let calls = [call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, show(), shown("ACCEPTED"))];
         assert_eq!(acknowledged_writes_persist(&history(calls.concat())), Ok(()));
         let concurrent =
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn forgotten_order_is_violation() {
+    fn lost_order_is_detected() {
         let denied =
             [call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, show(), refused("unknown-order", None))];
         assert_eq!(acknowledged_writes_persist(&history(denied.concat())).unwrap_err().lines, vec![2, 4]);
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn forgotten_cancellation_is_violation() {
+    fn lost_cancellation_is_detected() {
         let denied = [call(1, 1, 2, cancel(), Answer::Done), call(2, 3, 4, show(), shown("IN_PROGRESS"))];
         assert!(acknowledged_writes_persist(&history(denied.concat())).unwrap_err().why.contains("cancelled"));
     }

@@ -41,7 +41,7 @@ impl World {
                 self.places.remove(pizza);
                 Ok(())
             }
-            // The simulation prevented this. A real robot would have pressed one pizza onto another.
+            // The simulator blocked the move. A real robot would have pressed one pizza onto another.
             ("failed", _) if fact.code.as_deref() == Some("BLOCKED") => {
                 let why = format!("{} was told to put pizza {pizza} into an occupied place", fact.device);
                 Err(Violation::new(why, [line]))
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn second_pizza_in_slot_is_violation() {
+    fn second_pizza_in_slot_is_detected() {
         let found = one_custodian(&history([placed(1, "1.0.0"), placed(2, "1.1.0")])).unwrap_err();
         assert_eq!(found.lines, vec![1, 2], "{}", found.why);
         let blocked = DeviceFact { code: Some("BLOCKED".to_owned()), ..did(1, "robot1", "failed", "1.1.0") };
@@ -115,13 +115,13 @@ mod tests {
     }
 
     #[test]
-    fn pizza_in_two_places_is_violation() {
+    fn pizza_in_two_places_is_detected() {
         assert!(one_custodian(&history([made(1, "1.0.0"), made(2, "1.0.0")])).is_err());
         assert!(one_custodian(&history([made(1, "1.0.0"), picked(2, "1.0.0")])).is_err());
     }
 
     #[test]
-    fn pizza_locations_are_forgotten_after_power_cut() {
+    fn power_cut_resets_pizza_locations() {
         let cut = [placed(1, "1.0.0"), fault(2, Fault::PowerCut), placed(3, "1.1.0")];
         assert_eq!(one_custodian(&history(cut)), Ok(()));
     }

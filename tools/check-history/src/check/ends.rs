@@ -131,19 +131,19 @@ mod tests {
     }
 
     #[test]
-    fn order_without_final_status_is_violation() {
+    fn order_without_final_status_is_detected() {
         assert_eq!(all_orders_end(&story([], "IN_PROGRESS")).unwrap_err().lines, vec![2, 4]);
         assert_eq!(all_orders_end(&story([], "CANCELLED")), Ok(()));
     }
 
     #[test]
-    fn order_with_two_final_statuses_is_violation() {
+    fn order_with_two_final_statuses_is_detected() {
         let earlier = call(9, 50, 51, show(), shown("CANCELLED"));
         assert!(orders_end_once(&story(earlier.into_iter().chain([packed(5, "5.0.0")]), "READY")).is_err());
     }
 
     #[test]
-    fn item_delivered_twice_or_never_is_violation() {
+    fn duplicate_or_missing_delivery_is_detected() {
         let twice = orders_end_once(&story([packed(5, "5.0.0"), packed(6, "5.0.1")], "READY")).unwrap_err();
         assert_eq!(twice.lines, vec![3, 4]);
         assert!(orders_end_once(&story([], "READY")).unwrap_err().why.contains("not packed"));

@@ -21,7 +21,7 @@ mod tests {
     use crate::testing::{history, replica};
 
     #[test]
-    fn invalid_state_after_entry_is_violation() {
+    fn invalid_state_after_entry_is_detected() {
         let applied = |broken: Option<&str>| ReplicaDeed::Applied {
             index: 7,
             digest: 1,

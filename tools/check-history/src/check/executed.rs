@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn second_attempt_after_end_of_first_is_allowed() {
+    fn retry_is_allowed_after_first_attempt_ends() {
         for over in
             [ended(2, "robot1", "failed", 1), Fact::Device(did(2, "robot1", "booted", "")), fault(2, Fault::PowerCut)]
         {
@@ -89,13 +89,13 @@ mod tests {
     }
 
     #[test]
-    fn attempt_started_twice_is_violation() {
+    fn attempt_started_twice_is_detected() {
         let twice = [started(1, "robot1", 1), ended(2, "robot1", "finished", 1), started(3, "robot2", 1)];
         assert_eq!(executed_once(&history(twice)).unwrap_err().lines, vec![1, 3]);
     }
 
     #[test]
-    fn step_running_on_two_devices_is_violation() {
+    fn step_running_on_two_devices_is_detected() {
         let both = [started(1, "robot1", 1), started(2, "robot2", 2)];
         assert_eq!(executed_once(&history(both)).unwrap_err().lines, vec![1, 2]);
     }

@@ -22,7 +22,7 @@ pub(super) fn linearizable_orders(history: &History) -> Result<(), Violation> {
     by_order.iter().try_for_each(|(order, calls)| judge_order(order, calls))
 }
 
-/// Returns false for calls that can't affect the result: those without effect, stale reads, and reads without a response.
+/// Returns false for calls that can't affect the result: calls that were not applied, stale reads, and reads without a response.
 fn can_affect_result(call: &Call<'_>) -> bool {
     let has_no_effect = matches!(call.answer, Some(Answer::NotApplied { .. }));
     let is_stale_read = matches!(call.ask, Ask::Show { stale: true, .. });
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn write_with_unknown_result_may_take_effect_late_or_never() {
+    fn indeterminate_write_may_apply_late_or_never() {
         let lost = call(1, 1, 2, place("quick"), unknown());
         assert!(holds(&[lost.clone(), call(2, 3, 4, show(), refused("unknown-order", None))]));
         let late = call(3, 5, 6, show(), shown("ACCEPTED"));
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn later_read_missing_acknowledged_order_is_violation() {
+    fn stale_read_after_acknowledged_write_is_detected() {
         let placed = call(1, 1, 2, place("quick"), placed(true));
         assert!(!holds(&[placed.clone(), call(2, 3, 4, show(), refused("unknown-order", None))]));
         assert!(holds(&[placed, call(2, 2, 4, show(), refused("unknown-order", None))]), "the calls overlap");
@@ -150,19 +150,19 @@ mod tests {
     }
 
     #[test]
-    fn cancelled_order_shown_as_ready_is_violation() {
+    fn cancelled_order_shown_as_ready_is_detected() {
         let calls = [call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, cancel(), Answer::Done)];
         assert!(holds(&calls));
         assert!(!holds(&[calls[0].clone(), calls[1].clone(), call(3, 5, 6, show(), shown("READY"))]));
     }
 
     #[test]
-    fn order_created_twice_is_violation() {
+    fn order_created_twice_is_detected() {
         assert!(!holds(&[call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, place("quick"), placed(true)),]));
     }
 
     #[test]
-    fn changed_order_content_is_violation() {
+    fn changed_order_content_is_detected() {
         assert!(!holds(&[call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, place("other"), placed(false)),]));
     }
 }

@@ -11,9 +11,9 @@ use crate::{BackendFact, History, Outcome};
 /// Outcomes of one series.
 #[derive(Default)]
 struct Feed {
-    /// Number of the last outcome that the backend stored.
+    /// Sequence number of the last outcome that the backend stored.
     last: u64,
-    /// Line number of the fact that recorded this outcome.
+    /// Line number of the fact that recorded outcome `last`.
     line: usize,
     /// Content and line number of each outcome, whether stored or not.
     received: BTreeMap<u64, (Outcome, usize)>,
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_outcome_is_violation() {
+    fn missing_outcome_is_detected() {
         let missing =
             judge([exchange(1, &["NORMAL"], true), exchange(2, &["NORMAL"], false), exchange(3, &["NORMAL"], true)]);
         assert_eq!(missing.unwrap_err().lines, vec![1, 3]);
@@ -139,13 +139,13 @@ mod tests {
     }
 
     #[test]
-    fn changed_outcome_is_violation() {
+    fn changed_outcome_is_detected() {
         let changed = judge([exchange(1, &["NORMAL"], false), exchange(1, &["ACCEPTED"], true)]);
         assert_eq!(changed.unwrap_err().lines, vec![1, 2]);
     }
 
     #[test]
-    fn invalid_status_sequence_is_violation() {
+    fn invalid_status_sequence_is_detected() {
         for wrong in [&["READY", "ACCEPTED"][..], &["READY", "FAILED"], &["STARTING", "STARTING"], &["ACCEPTED"]] {
             assert!(judge([exchange(1, wrong, true)]).is_err(), "{wrong:?}");
         }

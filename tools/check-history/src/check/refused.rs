@@ -10,7 +10,7 @@ use crate::{DeviceFact, History};
 #[derive(Default)]
 struct DeviceState {
     fence: u64,
-    /// ID and line number of an instruction from an earlier tenure that the device has not refused yet.
+    /// ID and line number of a stale instruction that the device has yet to refuse.
     due: Option<(String, usize)>,
 }
 
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn instruction_with_current_epoch_or_after_reboot_is_allowed() {
+    fn fence_allows_current_epoch_and_resets_on_reboot() {
         assert_eq!(
             outdated_instructions_refused(&history([fenced(1, 9), instructed(2, "9-0", 9), fenced(3, 10)])),
             Ok(())

@@ -50,19 +50,19 @@ mod tests {
     }
 
     #[test]
-    fn equal_digests_are_allowed() {
+    fn matching_digests_pass() {
         let facts = [(1, 7, Some(3)), (2, 7, Some(3)), (3, 7, None)].map(|(n, d, s)| replica(n, n, applied(9, d, s)));
         assert_eq!(replicas_agree(&history(facts)), Ok(()));
     }
 
     #[test]
-    fn different_digests_for_same_entry_are_violation() {
+    fn digest_mismatch_is_detected() {
         let facts = [replica(1, 1, applied(9, 7, None)), replica(2, 2, applied(9, 8, None))];
         assert_eq!(replicas_agree(&history(facts)).unwrap_err().lines, vec![1, 2]);
     }
 
     #[test]
-    fn snapshot_with_wrong_state_is_violation() {
+    fn snapshot_with_wrong_state_is_detected() {
         let facts =
             [replica(1, 1, applied(9, 7, Some(3))), replica(2, 2, ReplicaDeed::Installed { index: 9, state: 4 })];
         assert!(replicas_agree(&history(facts)).is_err());

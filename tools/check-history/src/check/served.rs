@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn burnt_pizza_in_ready_order_is_violation() {
+    fn burnt_pizza_in_ready_order_is_detected() {
         let served = story(&[("oven1", "burnt", "5.0.0"), ("robot3", "packed", "5.0.0")], "READY");
         let found = nothing_unfit_is_served(&served).unwrap_err();
         assert_eq!(found.why, "order a is READY with pizza 5.0.0, which oven1 recorded as burnt");
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn unfit_pizza_is_allowed_if_order_fails_or_pizza_is_remade() {
+    fn unfit_pizza_is_allowed_if_never_served() {
         let thrown = story(&[("oven1", "burnt", "5.0.0"), ("robot3", "packed", "5.0.0")], "FAILED");
         assert_eq!(nothing_unfit_is_served(&thrown), Ok(()));
         let again = [("robot3", "packed", "5.0.0"), ("camera3", "rejected", "5.0.0"), ("robot3", "packed", "5.0.1")];

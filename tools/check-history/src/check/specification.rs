@@ -1,9 +1,9 @@
-//! The allowed behaviour of an order, as a small sequential state machine. Between calls, the kitchen can advance an order without the
+//! Sequential specification of an order, modelled as a small state machine. Between calls, the kitchen can advance an order without the
 //! client noticing. So each state also represents all states that the kitchen can reach from it without a call.
 
 use crate::{Answer, Ask};
 
-/// Known status of an order. The kitchen may have advanced the order since then.
+/// Last observed status of an order. The kitchen may have advanced the order in the meantime.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Status {
     Accepted,
@@ -50,7 +50,7 @@ impl Status {
 pub(super) struct Order(pub Option<(Vec<String>, Status)>);
 
 impl Order {
-    /// Returns the order after this call, or None if the call can't get this response in the current state.
+    /// Returns the order's state after the call, or None if `answer` is impossible in the current state.
     pub(super) fn after(&self, ask: &Ask, answer: Option<&Answer>) -> Option<Self> {
         match answer {
             None | Some(Answer::Unknown { .. }) => Some(self.changed_by(ask)),
@@ -66,7 +66,7 @@ impl Order {
         Self(self.0.as_ref().map(|(items, _)| (items.clone(), status)))
     }
 
-    /// Returns the order as it is after the call has taken effect.
+    /// Applies `ask` and returns the updated order.
     fn changed_by(&self, ask: &Ask) -> Self {
         match (ask, &self.0) {
             (Ask::Place { items, .. }, None) => Self(Some((items.clone(), Status::Accepted))),

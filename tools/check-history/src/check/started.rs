@@ -13,14 +13,14 @@ struct DeviceState {
     fence: u64,
     /// IDs of the instructions for each attempt.
     instructions: BTreeMap<(String, u32), Vec<String>>,
-    /// Instructions listed in the latest lease, with the lease's epoch, end and line number. A task may no longer start if the latest
-    /// lease omits its instruction, even if an earlier lease listed it.
+    /// Instructions listed in the latest lease, with the lease's epoch, expiry and line number. A task may no longer start if the
+    /// latest lease omits its instruction, even if an earlier lease listed it.
     listed: BTreeMap<String, (u64, u64, usize)>,
     /// Line number of the first lease that listed each instruction.
     first_listed: BTreeMap<String, usize>,
 }
 
-/// Compares each start with the leases before it.
+/// Checks each task start against the preceding leases.
 pub(super) fn leased_starts(history: &History) -> Result<(), Violation> {
     let mut devices: BTreeMap<&str, DeviceState> = BTreeMap::new();
     for (line, fact) in history.devices() {
@@ -101,17 +101,17 @@ mod tests {
     }
 
     #[test]
-    fn start_after_lease_is_violation() {
+    fn start_after_lease_expiry_is_detected() {
         assert_eq!(leased_starts(&story((4, 100), 4, start_at(100, 0))).unwrap_err().lines, vec![2, 4]);
     }
 
     #[test]
-    fn start_with_lease_from_earlier_epoch_is_violation() {
+    fn start_with_stale_lease_epoch_is_detected() {
         assert!(leased_starts(&story((4, 100), 7, start_at(50, 0))).unwrap_err().why.contains("had seen epoch 7"));
     }
 
     #[test]
-    fn start_of_task_omitted_by_latest_lease_is_violation() {
+    fn start_under_superseded_lease_is_detected() {
         let Fact::Device(first) = story((4, 100), 4, start_at(50, 0)).all().nth(1).unwrap().fact.clone() else {
             panic!("the lease is the second line")
         };
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn start_without_lease_is_violation() {
+    fn start_without_lease_is_detected() {
         let start = DeviceFact { att: Some(2), ..start_at(50, 0) };
         assert!(leased_starts(&story((4, 100), 4, start)).unwrap_err().why.contains("no lease"));
     }

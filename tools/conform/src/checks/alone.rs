@@ -7,11 +7,12 @@ use super::accept::LATER_MS;
 use brigade_net::clock;
 use brigade_protocol::{ConnState, Lease, Millis, Op, TaskStart, TaskState};
 
-/// Minimum heartbeat interval for checks whose steps are half an interval apart. It allows for delays on a busy machine.
+/// Minimum heartbeat interval for checks that time their steps in half intervals. It allows for delays on a busy machine.
 const STEP_MS: Millis = 600;
 
 impl Bench {
-    /// Sets the heartbeat interval and `orphan_ms` to the same value, which is long enough to distinguish the steps.
+    /// Sets both `hb_ms` and `orphan_ms` to one step, and returns the step length. A step is long enough to tell the
+    /// phases of a check apart.
     async fn set_step_length(&mut self) -> Result<Millis, Stop> {
         let step_ms = self.hb_ms().clamp(STEP_MS, 5_000);
         self.set(step_ms, step_ms).await?;

@@ -113,7 +113,6 @@ pub(super) async fn task_starts_only_with_lease_after_reconnect(bench: &mut Benc
     bench.wait_for_start(&task.attempt).await
 }
 
-/// Encodes a message.
 pub(super) fn encoded(message: impl Into<Message>) -> Vec<u8> {
     message.into().encode()
 }

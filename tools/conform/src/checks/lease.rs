@@ -7,8 +7,8 @@ use brigade_protocol::{Cmd, Epoch, InstructionId, LeaderState, Lease, Millis, Op
 
 /// Number of attempts to observe an immediate heartbeat. On a busy machine, it may be late.
 const TRIES: u32 = 3;
-/// Duration of a lease that lasts longer than any check.
-const EVER_MS: Millis = 60_000;
+/// Lease duration that outlasts any check.
+const FOREVER_MS: Millis = 60_000;
 
 impl Bench {
     /// Creates a task that is due and needs only a lease to start.
@@ -109,7 +109,7 @@ pub(super) async fn lease_for_earlier_heartbeat_is_ignored(bench: &mut Bench) ->
     let earlier = bench.next_beat().await?;
     let later = bench.next_beat().await?;
     let lease =
-        |bench: &Bench, seq, open: &[InstructionId]| Lease { seq, l_ms: EVER_MS, ..bench.lease_of_latest(open) };
+        |bench: &Bench, seq, open: &[InstructionId]| Lease { seq, l_ms: FOREVER_MS, ..bench.lease_of_latest(open) };
     let none = lease(bench, later, &[]);
     let names = lease(bench, earlier, &[id]);
     bench.lease(none);
@@ -135,7 +135,7 @@ pub(super) async fn task_omitted_by_later_lease_does_not_start(bench: &mut Bench
 
 pub(super) async fn accepted_task_triggers_heartbeat(bench: &mut Bench) -> Result<(), Stop> {
     let ask = |bench: &mut Bench| {
-        let task = bench.task_after(EVER_MS, LONG_MS);
+        let task = bench.task_after(FOREVER_MS, LONG_MS);
         bench.instruct(Op::TaskStart(task));
     };
     bench.expect_immediate_heartbeat("accepting a task.start", ask).await
@@ -153,7 +153,7 @@ pub(super) async fn higher_epoch_invalidates_leases(bench: &mut Bench) -> Result
     bench.require_quick_loading()?;
     let delay_ms = bench.hb_ms() / 2 + 200;
     let (task, id) = bench.create_delayed_task(delay_ms).await?;
-    let lease = Lease { l_ms: EVER_MS, ..bench.lease_of_latest(&[id]) };
+    let lease = Lease { l_ms: FOREVER_MS, ..bench.lease_of_latest(&[id]) };
     bench.answers.is_on = false;
     bench.lease(lease);
     // Leases use QoS 0, and brokers may deliver other messages before them. Make sure that the lease arrives before the higher epoch.

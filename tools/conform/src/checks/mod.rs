@@ -1,4 +1,4 @@
-//! The checks, in the order in which they run: one for each rule that can be checked from outside.
+//! Lists the checks in execution order, one per externally observable rule.
 //!
 //! Each check starts with an idle device, because the bench resets the device before each one. Rules that apply to every message are
 //! checked near the end, and the checks that cut the power come last.

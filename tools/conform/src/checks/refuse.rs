@@ -10,8 +10,8 @@ use brigade_protocol::{
     Topic, ZoneOp,
 };
 
-/// Maximum number of attempts. An attempt fails if the device is still connected when the messages are published, because it then receives
-/// them as new messages, not as retained ones.
+/// Maximum number of attempts. If the device is connected when the messages are published, it receives them live instead of retained, and
+/// the attempt fails.
 const TRIES: u32 = 3;
 
 impl Bench {
@@ -66,7 +66,7 @@ pub(super) async fn retained_instructions_are_ignored(bench: &mut Bench) -> Resu
     found
 }
 
-/// Checks that the device ignores a cancellation, a lease and a hold that were published as retained messages while it was disconnected.
+/// Publishes a retained cancellation, lease and hold while the device is disconnected, and checks that it ignores them.
 async fn ignores_retained(bench: &mut Bench) -> Result<(), Stop> {
     let task = bench.task(LONG_MS);
     let id = bench.accept(&task).await?;

@@ -6,7 +6,7 @@ use super::super::{Stop, expect};
 use super::accept::LATER_MS;
 use brigade_protocol::{Cmd, CommandResult, Millis, Op, TaskState};
 
-/// Time between the acknowledgement of a task and the next use of its ID. It is slightly less than the required 10 s.
+/// Delay before reusing the ID of an acknowledged task: just under the required 10 s.
 const KEPT_MS: Millis = 9_500;
 /// Maximum number of active tasks in a lane, and of unacknowledged tasks.
 const TASKS_MAX: usize = 8;

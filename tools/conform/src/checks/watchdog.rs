@@ -7,7 +7,7 @@ use super::super::{Stop, expect, skip};
 use brigade_net::clock;
 use brigade_protocol::{Action, CommandResult, Level, Millis, Op, TaskStart, TaskState};
 
-/// Watchdog limit for tasks that would take much longer.
+/// Watchdog limit, set well below the duration of the test tasks.
 const MAX_MS: Millis = 500;
 
 pub(super) async fn watchdog_ends_task(bench: &mut Bench) -> Result<(), Stop> {

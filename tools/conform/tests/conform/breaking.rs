@@ -120,7 +120,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::ReportsResultsOfStateRequests, DeviceKind::Camera, "M17", &["M7"]),
     // New connections can't be distinguished from old ones.
     (Flaw::DecreasesN, DeviceKind::Camera, "M2", &["R1.1", "R8.4"]),
-    // The boot ID in the birth message differs from that in heartbeats.
+    // The boot ID in the birth message differs from the one in heartbeats.
     (Flaw::WrongBootInConn, DeviceKind::Camera, "M1", &["M3", "R2.10", "R8.4"]),
     (Flaw::FactsOutOfBounds, DeviceKind::Camera, "M5", &[]),
     (Flaw::MovesAfterReboot, DeviceKind::Camera, "R1.4", &[]),
@@ -191,7 +191,7 @@ async fn report_lists_the_rule_broken_by_each_flawed_device() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn report_lists_no_failures_for_flawless_device() {
+async fn conforming_device_has_no_failures() {
     let broker = AnyBroker::all().remove(0);
     let report =
         judge(&broker.url(), "none", DEVICE, power_up(Flaw::None, DeviceKind::Camera, "none", &broker.url())).await;
@@ -200,7 +200,7 @@ async fn report_lists_no_failures_for_flawless_device() {
 
 /// A device whose messages can't be decoded can't be tested at all. The error must say which rule the messages violate.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn error_for_malformed_messages_contains_rule_and_reason() {
+async fn malformed_message_error_includes_rule_and_reason() {
     let broker = AnyBroker::all().remove(0);
     let unread = [
         (Flaw::NoErrorsField, "M6", "missing field `errors`"),

@@ -1,10 +1,10 @@
-//! The flaws of the broken devices. This file implements the flaws in handling incoming messages, and `said` those in outgoing messages.
+//! Defines the device flaws, and implements those that affect incoming messages. See `said` for outgoing messages.
 
 use brigade_protocol::*;
 
 use crate::broken::FlawedDevice;
 
-/// Offset that a device adds internally to the attempt number when it executes a task a second time. Its messages show the original number.
+/// Offset added internally to the attempt number when a flawed device reruns a task. Outgoing messages show the original number.
 pub const SECOND_RUN_OFFSET: u32 = 100_000;
 
 /// A fault in a device's behaviour.

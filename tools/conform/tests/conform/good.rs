@@ -64,7 +64,8 @@ fn assert_conforms(name: &str, report: &Report, other_kinds: &[&str]) {
     assert_eq!(skipped, expected, "{name}:\n{}", reasons(report));
 }
 
-/// One test covers both, so that they run in parallel on two cores. It spends most of its 90 s waiting for events that must not occur.
+/// The simulated devices and the Python robot share one test so that they run in parallel on two cores. Most of the 90 s is spent
+/// waiting to confirm that forbidden events don't occur.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes 90 s and may fail on a busy machine; `make conform` runs it"]
 async fn simulated_devices_and_python_robot_follow_every_rule() {

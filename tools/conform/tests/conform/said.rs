@@ -147,7 +147,7 @@ impl FlawedDevice {
         }
     }
 
-    /// Replaces one result of `task.start` instructions with another.
+    /// Replaces result `from` with `to` for all `task.start` instructions.
     fn replace_result(&self, state: &mut State, from: CommandResult, to: CommandResult) {
         let is_meant = |cmd: &&mut InstructionResult| cmd.res == from && self.starts.contains_key(&cmd.id);
         state.cmds.iter_mut().filter(is_meant).for_each(|cmd| cmd.res = to);

@@ -1,4 +1,4 @@
-//! Checks devices that use the test's own broker.
+//! Helpers that run the conformance checks over the test broker.
 
 use brigade_conform::{Error, Finding, Hands, Options, Report, Verdict, run};
 use brigade_net::tls::Dialer;

@@ -1,4 +1,4 @@
-//! The queue of future events, ordered by virtual time. Events with the same time are handled in the order in which they were added.
+//! The queue of future events, ordered by virtual time. Ties are broken by insertion order.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -33,9 +33,9 @@ pub enum Event {
     Tick { node: usize, process: u32, tenure: u64 },
     /// The node in charge sends a request to the backend.
     AskBackend { node: usize, process: u32, tenure: u64 },
-    /// The request reaches the backend.
+    /// A node's request reaches the backend.
     AtBackend { node: usize, epoch: Epoch, request: Box<ExchangeRequest> },
-    /// The backend's answer reaches the node.
+    /// The backend's response reaches the node.
     BackendAnswers { node: usize, epoch: Epoch, answer: Box<ExchangeAnswer> },
     /// The backend performs its periodic work.
     BackendTick,
@@ -45,21 +45,21 @@ pub enum Event {
     Apply { node: usize, process: u32 },
     /// A majority has stored a proposal.
     Commit { proposal: u64 },
-    /// A proposer stops waiting for the reply.
+    /// A proposal times out.
     GiveUp { proposal: u64 },
     /// The replicas check whether there is a healthy leader.
     RaftWatch,
     /// The client places or cancels an order.
     Client,
-    /// The client repeats an order request.
+    /// The client retries an order request.
     Retry { order: usize },
-    /// The cook answers a question.
+    /// The cook resolves an incident.
     Cook,
-    /// The operator changes something in the kitchen.
+    /// The operator performs a random action.
     Operator,
     /// A random fault is injected.
     InjectFault,
-    /// The controllers can't communicate with each other for the given time.
+    /// The controllers are partitioned from each other for the given duration.
     Outage(Millis),
     /// A fault is repaired.
     Repaired(Fault),

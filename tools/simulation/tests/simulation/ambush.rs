@@ -23,18 +23,17 @@ pub enum Ambush {
     /// A device receives a task. From then on, its outgoing messages are lost until the kitchen declares the device lost. It still
     /// receives messages.
     Instruction,
-    /// A device reports its tasks. The same report arrives again later, when it is outdated.
+    /// A device reports its tasks. A stale copy of the report is delivered later.
     Report,
-    /// A node is about to record that this device is lost. The device's messages arrive again while that decision is being committed.
+    /// A node is about to record that this device is lost. The device's messages resume while that decision is being committed.
     Verdict(usize),
 }
 
-/// Time for which disks are slow while the loss of a device is being committed, in milliseconds. It is long enough for some heartbeats to
-/// arrive.
+/// How long disks stay slow while a device is being declared lost, in milliseconds. This is long enough for some heartbeats to arrive.
 const SLOW_MS: u64 = 500;
 
 impl Simulation {
-    /// Sets a random ambush, which replaces the previous one.
+    /// Arms a random ambush, replacing the previous one.
     pub fn set_ambush(&mut self) {
         let kinds = [Ambush::Start, Ambush::Transfer, Ambush::Instruction, Ambush::Report];
         self.ambush = Some(kinds[self.chance.below(kinds.len())]);

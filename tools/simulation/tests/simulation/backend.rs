@@ -19,7 +19,7 @@ use crate::clock::Clock;
 /// Duration of the assignment lease, and the safety margin on each side.
 pub const LEASE_MS: Millis = 60_000;
 pub const MARGIN_MS: Millis = 5_000;
-/// Time without a message after which a kitchen gets no new orders.
+/// A kitchen that is silent for this long gets no new orders.
 const UNREACHABLE_MS: Millis = 25_000;
 
 /// An order in the database.
@@ -28,7 +28,7 @@ pub struct Row {
     pub standing: Standing,
 }
 
-/// The backend: its database, and the memory of one running instance.
+/// The backend's database and the in-memory state of one running instance.
 pub struct Backend {
     pub orders: BTreeMap<Id, Row>,
     /// Orders that the second kitchen has started.
@@ -75,7 +75,7 @@ impl Backend {
         true
     }
 
-    /// Applies the outcomes that the kitchen has sent. Fails if there is a gap in their numbers.
+    /// Applies the outcomes that the kitchen has sent. Fails if there is a gap in their sequence numbers.
     fn absorb(&mut self, request: &ExchangeRequest) -> Result<(), String> {
         let known = self.cursor;
         for outcome in request.outcomes.iter().filter(|o| o.number > known) {
@@ -96,7 +96,7 @@ impl Backend {
     }
 
     pub fn answer(&mut self, request: &ExchangeRequest, now: Millis) -> Result<ExchangeAnswer, String> {
-        // Record the contact first. Otherwise, a lease that is renewed by this answer could be considered expired.
+        // Record the contact first. Otherwise, a lease renewed by this response could be considered expired.
         self.beat += 1;
         self.heard_at = self.clock.at(now);
         self.absorb(request)?;

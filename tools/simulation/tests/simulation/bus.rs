@@ -11,7 +11,7 @@ use brigade_protocol::{Leaf, Payload, Topic, encode};
 use crate::agenda::Event;
 use crate::run::Simulation;
 
-/// A message in transit.
+/// A message in flight.
 #[derive(Debug)]
 pub struct Packet {
     pub topic: Topic,
@@ -39,7 +39,7 @@ pub struct Broker {
     retained: BTreeMap<Topic, Rc<Packet>>,
 }
 
-/// Current faults of the network.
+/// Current fault injection settings for the network.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NetworkFaults {
     /// Lost messages per ten thousand.

@@ -17,7 +17,7 @@ use crate::run::Simulation;
 #[derive(Default)]
 struct Heard {
     epoch: Epoch,
-    /// Time at which each heartbeat was sent, according to the device's clock. The key is the number of the heartbeat.
+    /// Send time of each heartbeat on the device's clock, keyed by sequence number.
     sent: BTreeMap<u64, Millis>,
     leases: Vec<(Lease, Millis)>,
     asked: BTreeMap<Attempt, Vec<InstructionId>>,
@@ -40,13 +40,13 @@ pub struct Checks {
     asked_to_remove: BTreeSet<String>,
     accepted: BTreeSet<String>,
     epoch: Epoch,
-    /// Log index from which the rules version `SAFE_FOOD` applies. Earlier orders may have been handled under an older version.
+    /// Log index at which rules version `SAFE_FOOD` took effect. Earlier orders may have been handled under an older version.
     safe_since: Option<u64>,
     /// Pizzas that have been discarded according to the log, so they won't be served.
     discarded: BTreeSet<String>,
     /// Number of pizzas that were remade.
     pub remade: u32,
-    /// Number of pizzas that burnt before the log recorded that they had been discarded.
+    /// Number of pizzas that burnt before being logged as discarded.
     pub burnt: u32,
 }
 
@@ -314,8 +314,8 @@ impl Simulation {
     }
 }
 
-/// Returns the text of the question about removing a pizza. `note_events` recognises the question by this text, and a test ensures that
-/// the two match.
+/// Returns the text of the incident that asks staff to remove a pizza. `note_events` recognises the incident by this text, and a test
+/// keeps the two in sync.
 pub fn removal_question(pizza: brigade_kitchen::PizzaId) -> String {
     Question::RemoveFromCounter { pizza }.text()
 }

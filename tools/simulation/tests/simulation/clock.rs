@@ -1,10 +1,10 @@
-//! The inaccurate clocks of nodes and devices, and the kitchen's time as estimated by a node.
+//! Models clock drift on nodes and devices, and each node's estimate of kitchen time.
 
 use brigade_kitchen::Millis;
 
 use crate::run::Simulation;
 
-/// A clock with its own starting point and a slightly inaccurate speed.
+/// A clock with its own offset and a slight drift.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     pub offset_ms: Millis,
@@ -13,12 +13,12 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// Returns the time that the clock shows at the given true time.
+    /// Converts true time to this clock's reading.
     pub fn at(&self, now: Millis) -> Millis {
         self.offset_ms + now * self.speed_ppm / 1_000_000
     }
 
-    /// Returns the true time at which the clock will show the given time.
+    /// Converts a reading of this clock to true time.
     pub fn when(&self, shown: Millis) -> Millis {
         (shown.saturating_sub(self.offset_ms) * 1_000_000).div_ceil(self.speed_ppm)
     }

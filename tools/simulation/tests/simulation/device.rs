@@ -17,8 +17,8 @@ use crate::run::Simulation;
 /// Maximum delay until a sensor detects a change made by another device.
 const SENSE_MS: Millis = 20;
 
-/// Maximum interval between two polls of a machine.
-const LOOK_MS: Millis = 1_000;
+/// Maximum polling interval for a machine.
+const POLL_MS: Millis = 1_000;
 
 /// A device, with or without power.
 pub struct SimDevice {
@@ -29,7 +29,7 @@ pub struct SimDevice {
     /// Machine and session, or None if the device has no power.
     pub running: Option<(Machine, Session)>,
     pub is_cut: bool,
-    /// True if its outgoing messages are lost. It still receives messages.
+    /// True if the device's outgoing messages are lost. It still receives messages.
     pub is_mute: bool,
     /// The broker that the device uses, or will try next.
     pub broker: usize,
@@ -88,7 +88,7 @@ impl Simulation {
         self.wake_device(device, 1);
     }
 
-    /// Switches a device off. It loses its memory, and its heating goes off.
+    /// Switches a device off. It loses its memory, and its heat turns off.
     pub fn power_off(&mut self, device: usize) {
         if self.devices[device].running.take().is_none() {
             return;
@@ -184,8 +184,8 @@ impl Simulation {
         let it = &self.devices[device];
         let Some((machine, session)) = &it.running else { return };
         let session_ms = session.next_deadline(shown).map(|at| it.clock.when(at).saturating_sub(now));
-        let wait_ms = [session_ms, machine.next_change_ms(), Some(LOOK_MS)].into_iter().flatten().min();
-        self.wake_device(device, wait_ms.unwrap_or(LOOK_MS).max(1));
+        let wait_ms = [session_ms, machine.next_change_ms(), Some(POLL_MS)].into_iter().flatten().min();
+        self.wake_device(device, wait_ms.unwrap_or(POLL_MS).max(1));
     }
 
     /// Schedules the next poll of a device.

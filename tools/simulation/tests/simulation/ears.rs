@@ -121,7 +121,7 @@ impl Simulation {
         }
     }
 
-    /// Returns how long ago each of the other reachable replicas received a heartbeat from each device.
+    /// Collects per-device heartbeat ages from the other reachable replicas.
     fn heartbeat_reports(&self, node: usize) -> Vec<HeartbeatReport> {
         if !self.nodes[node].hears_peers(self.now) {
             return Vec::new();
@@ -157,7 +157,7 @@ impl Simulation {
         self.announce(node, LeaderState::Up);
     }
 
-    /// Removes a dead connection of a node, and schedules a new one.
+    /// Drops a node's dead connection, and schedules a reconnect.
     pub fn node_link_dies(&mut self, node: usize, broker: usize, connection: u64) {
         if self.nodes[node].connections[broker] == Some(connection) {
             self.nodes[node].connections[broker] = None;

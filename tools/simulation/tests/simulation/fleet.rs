@@ -1,6 +1,6 @@
-//! The link between the backend and the node in charge, and the backend's periodic work. The node uses the real decision code
-//! (`request::of` and `answer::plan`). Messages can be lost or delayed, the link can break, and the backend can restart and lose
-//! everything except its database.
+//! Simulates the link between the backend and the node in charge, and runs the backend's periodic work. The node uses the real
+//! decision code (`request::of` and `answer::plan`). Messages can be lost or delayed, the link can break, and the backend can
+//! restart and lose everything except its database.
 
 use brigade_backend::order::{Input, Standing, State};
 use brigade_backend::watch::Watch;
@@ -15,7 +15,7 @@ use crate::backend::{LEASE_MS, MARGIN_MS, Row, here, there};
 use crate::raft::Purpose;
 use crate::run::Simulation;
 
-/// Interval between the node's requests to the backend.
+/// Interval between requests to the backend while no outcomes are pending.
 const ASK_MS: Millis = 2_000;
 
 impl Simulation {
@@ -88,7 +88,7 @@ impl Simulation {
         }
     }
 
-    /// Handles the backend's answer. The resulting proposals use the epoch of the request.
+    /// Handles the backend's response. The resulting proposals use the epoch of the request.
     pub fn backend_answers(&mut self, node: usize, epoch: Epoch, answer: &ExchangeAnswer) {
         if !self.nodes[node].is_up || answer.as_of > self.kitchen_now(node) {
             return;
@@ -102,8 +102,8 @@ impl Simulation {
         }
     }
 
-    /// Performs the backend's periodic work: moves orders whose lease has expired, and assigns waiting orders. Sometimes, it first
-    /// restarts the backend.
+    /// Performs the backend's periodic work: moves orders whose lease has expired, and assigns waiting orders. Occasionally
+    /// restarts the backend first.
     pub fn tick_backend(&mut self) {
         self.agenda.at(self.now + 1_000, Event::BackendTick);
         if self.fault_plan.every_ms > 0 && !self.is_healed && self.chance.happens(50) {

@@ -1,4 +1,4 @@
-//! Emergency stops and duplicate device IDs, and how people resolve them.
+//! Simulates emergency stops and duplicate device IDs, including their manual resolution.
 
 use brigade_kitchen::DeviceId;
 

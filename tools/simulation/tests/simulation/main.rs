@@ -119,7 +119,7 @@ fn same_seed_produces_same_trace() {
 }
 
 #[test]
-fn removal_question_is_recognized_by_checks() {
+fn removal_incident_text_has_expected_prefix() {
     let pizza: brigade_kitchen::PizzaId = "17.2.0".parse().expect("a valid ID");
     assert!(checks::removal_question(pizza).starts_with("Pizza 17.2.0 is not for the customer"));
 }

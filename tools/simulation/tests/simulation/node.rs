@@ -1,4 +1,4 @@
-//! One replica: its kitchen and archive, its connections, and how it applies entries, crashes and restarts.
+//! Simulates one replica, which applies log entries to its kitchen and archive, and can crash and restart.
 
 use std::collections::BTreeMap;
 
@@ -25,12 +25,12 @@ pub struct Node {
     pub cut_brokers: Vec<bool>,
     pub clock: Clock,
     pub wall_shift_ms: i64,
-    /// Newest rules version that the node's program supports. A restart upgrades the program.
+    /// Newest rules version that the node's binary supports. A restart upgrades the binary.
     pub knows: Rules,
     pub kitchen: Kitchen,
     pub archive: InMemory,
     pub applied: u64,
-    /// An earlier state of the disk, to which a power cut reverts it.
+    /// Last state flushed to disk. A power cut rolls the node back to this state.
     pub saved: (Kitchen, InMemory, u64),
     pub kitchen_clock: ReplicatedClock,
     /// Term in which the node believes it is the leader.
@@ -42,7 +42,7 @@ pub struct Node {
     pub tenure: Option<Tenure>,
     pub is_trying: bool,
     pub deadline_token: u64,
-    /// Duration of a freeze between deciding to send a message and sending it. The next messages are delayed by this time.
+    /// Injected stall between deciding to send a message and sending it. It delays the next messages.
     pub stall_ms: Millis,
 }
 
@@ -159,7 +159,7 @@ impl Simulation {
         }
     }
 
-    /// Continues work that was waiting for entries to be applied.
+    /// Resumes work that was waiting for entries to be applied.
     fn after_apply(&mut self, node: usize) {
         let epoch = self.nodes[node].kitchen.epoch();
         let Some(tenure) = &self.nodes[node].tenure else { return };

@@ -12,7 +12,7 @@ use crate::run::Simulation;
 /// Number of simulated kitchens for each figure, unless SEEDS is set.
 const KITCHENS: u64 = 100;
 
-/// Total number of pizzas lost in the simulated kitchens.
+/// Pizza losses, summed over all simulated kitchens.
 #[derive(Default)]
 struct Cost {
     /// Discarded and remade.

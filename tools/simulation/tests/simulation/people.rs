@@ -1,5 +1,4 @@
-//! Simulated people: a client who places orders and retries, a cook who answers questions according to the actual situation, and an
-//! operator.
+//! Simulated people: a client who places orders and retries, a cook who resolves incidents from the physical state, and an operator.
 
 use brigade_device_sim::sim::Place;
 use brigade_history::DeviceFact;
@@ -102,7 +101,7 @@ impl Simulation {
         (0..self.nodes.len()).find(serves)
     }
 
-    /// Answers one open question according to the actual situation.
+    /// Resolves one open incident, based on the physical state of the kitchen.
     pub fn cook(&mut self) {
         let pause_ms = if self.is_healed { 2_000 } else { self.chance.between(1_000, 40_000) };
         self.agenda.at(self.now + pause_ms, Event::Cook);
@@ -146,7 +145,7 @@ impl Simulation {
             }
             Question::EmergencyStop { .. } => {
                 let all_reset = self.devices.iter().all(|d| !d.knobs.get().estop);
-                // If an emergency stop has not been reset, the answer is refused, and the question is asked again.
+                // If an emergency stop has not been reset, the resolution is rejected and the cook has to try again.
                 self.seen.count(if all_reset { "emergency stops confirmed" } else { "emergency stops not yet reset" });
                 Decision::Resolved
             }

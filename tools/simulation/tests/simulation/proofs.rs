@@ -10,7 +10,7 @@ use brigade_kitchen::{AttemptId, Event};
 pub struct Proofs(BTreeMap<(String, u32), String>);
 
 impl Proofs {
-    /// Handles an event of an entry. `runs` returns true if an attempt is running on a device at this moment.
+    /// Records an event emitted by a log entry. `runs` returns whether an attempt is currently running on a device.
     pub fn note(&mut self, event: &Event, runs: impl Fn(&(String, u32)) -> bool) -> Result<(), String> {
         let Event::AttemptEnded { attempt: AttemptId { task, number }, device, outcome } = event else { return Ok(()) };
         let key = (task.to_string(), *number);

@@ -14,7 +14,7 @@ use crate::run::Simulation;
 /// Interval at which replicas check the leader.
 pub const WATCH_MS: Millis = 50;
 
-/// Time after which a proposer stops waiting, and the outcome is considered unknown.
+/// Proposal timeout. Once it expires, the outcome is unknown.
 const PROPOSE_LIMIT_MS: Millis = 3_000;
 
 /// Minimum election timeout. The quorum lease expires this long after the last acknowledgement by a majority.
@@ -33,7 +33,7 @@ pub enum Purpose {
     Deadlines,
     /// Place a client's order, which is identified by its index.
     Order(usize),
-    /// Anything that needs no reply, because it is proposed again if necessary.
+    /// Any other proposal. The reply is ignored, because the command is proposed again if necessary.
     Other,
 }
 
@@ -47,7 +47,7 @@ pub struct Proposal {
     entry: Entry,
 }
 
-/// A log entry, with the number of the proposal that created it.
+/// A log entry, with the ID of the proposal that created it.
 pub struct Logged {
     pub entry: Entry,
     pub proposal: u64,
@@ -59,7 +59,7 @@ pub struct Raft {
     pub log: Vec<Logged>,
     pub term: u64,
     pub leader: Option<usize>,
-    /// The node that last took charge, and the time when it did.
+    /// Node and time of the most recent takeover.
     pub last_in_charge: Option<(usize, Millis)>,
     pending: VecDeque<Proposal>,
     waiting: std::collections::BTreeMap<u64, (usize, u32, Purpose)>,
@@ -165,7 +165,7 @@ impl Simulation {
         self.try_to_take_charge(leader);
     }
 
-    /// Decides on the previous leader's uncommitted proposals: the next leader commits a random prefix, and the others are lost.
+    /// Resolves the previous leader's uncommitted proposals: the next leader commits a random prefix, and the others are lost.
     fn settle_pending(&mut self) {
         let kept = self.chance.below(self.raft.pending.len() + 1);
         let pending: Vec<Proposal> = self.raft.pending.drain(..).collect();
@@ -179,7 +179,7 @@ impl Simulation {
         }
     }
 
-    /// Proposes a command for a node. The reply is passed to `answered`.
+    /// Proposes a command on behalf of `node`. The reply is passed to `answered`.
     pub fn propose(&mut self, node: usize, command: Command, epoch: Option<Epoch>, purpose: Purpose) {
         self.raft.proposals += 1;
         let (id, process) = (self.raft.proposals, self.nodes[node].process);
@@ -224,7 +224,7 @@ impl Simulation {
         }
     }
 
-    /// Passes the reply to the node that made the proposal, as soon as this node has applied the entry itself.
+    /// Delivers the reply to the proposer once it has applied the entry locally.
     pub fn reply_to_proposer(&mut self, node: usize, proposal: u64, reply: &Reply) {
         if self.raft.is_waited_for(proposal, node, self.nodes[node].process) {
             let (_, _, purpose) = self.raft.waiting.remove(&proposal).expect("a reply is awaited");
@@ -232,7 +232,7 @@ impl Simulation {
         }
     }
 
-    /// Ends the wait for a reply. The outcome of the proposal is then unknown.
+    /// Times out a proposal, leaving its outcome unknown.
     pub fn give_up(&mut self, proposal: u64) {
         let Some((node, process, purpose)) = self.raft.waiting.remove(&proposal) else { return };
         if self.nodes[node].process == process && self.nodes[node].is_up {

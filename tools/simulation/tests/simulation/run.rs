@@ -31,10 +31,9 @@ const STORM_MS: Millis = 16 * 60_000;
 /// Maximum time for all work to finish after the faults have been repaired.
 const CALM_MS: Millis = 40 * 60_000;
 
-/// Interval at which one replica saves the state that a later power cut would leave on its disk.
+/// Interval between simulated disk flushes, each on one random replica. A power cut rolls back to the last flush.
 const SAVE_MS: Millis = 30_000;
 
-/// The state of a simulation.
 pub struct Simulation {
     pub now: Millis,
     pub chance: Chance,
@@ -71,7 +70,7 @@ pub struct Outcome {
     pub failure: Option<String>,
     pub seen: Seen,
     pub trace: Trace,
-    /// Virtual time that passed.
+    /// Elapsed virtual time.
     pub virtual_ms: Millis,
 }
 
@@ -226,7 +225,7 @@ impl Simulation {
         }
     }
 
-    /// True once all orders and attempts have ended and all questions are answered.
+    /// True once all orders and attempts have ended and all incidents are resolved.
     fn is_over(&self) -> bool {
         let Some(node) = self.in_charge().filter(|_| self.is_healed) else { return false };
         let kitchen = &self.nodes[node].kitchen;
@@ -239,8 +238,7 @@ impl Simulation {
             && self.nodes[node].applied == self.raft.log.len() as u64
     }
 
-    /// Returns the node that an event concerns. If a restart of the node invalidates the event, also returns the number of the process that
-    /// the event belongs to.
+    /// Returns the event's target node. For events that a restart invalidates, also returns the process generation.
     fn node_of(event: &Event) -> Option<(usize, Option<u32>)> {
         match event {
             Event::ToNode { node, .. } | Event::NodeLinkDies { node, .. } | Event::BackendAnswers { node, .. } => {

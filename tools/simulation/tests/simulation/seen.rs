@@ -17,7 +17,7 @@ impl Seen {
         }
     }
 
-    /// Counts a decision of a device's session.
+    /// Counts a notice from a device session.
     pub fn notice(&mut self, notice: &Notice) {
         match notice {
             Notice::Instructed { .. } | Notice::Fenced { .. } | Notice::Leased { .. } => {}

@@ -35,7 +35,7 @@ pub enum Fault {
 /// Frequency and kinds of faults in a run.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultPlan {
-    /// Approximate mean time between two faults, in milliseconds. 0 disables faults.
+    /// Approximate mean time between faults, in milliseconds. 0 disables faults.
     pub every_ms: Millis,
     /// Enabled groups of faults: controllers, brokers, devices, network, ambushes, outages.
     pub groups: [bool; 6],
@@ -224,7 +224,7 @@ impl Simulation {
         self.power_off(device);
     }
 
-    /// Schedules the publication of a device's will, because the broker detects a broken connection only after a while.
+    /// Schedules a device's will with a delay, because brokers take time to detect a broken connection.
     pub fn schedule_will(&mut self, device: usize) {
         let will = self.devices[device].connection.and_then(|c| self.wills.remove(&c));
         if let Some((broker, process, packet)) = will {

@@ -1,5 +1,5 @@
-//! The tenure of a node in charge: its beginning, the periodic work, and its end. All decisions are made by the real controller code. This
-//! file, `ears`, `voice` and `deadlines` use events where `leader::serve` uses async tasks.
+//! Starts and ends a node's tenure, and runs its periodic work. All decisions are made by the real controller code. This file, `ears`,
+//! `voice` and `deadlines` use events where `leader::serve` uses async tasks.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +31,7 @@ pub struct Tenure {
 }
 
 impl Simulation {
-    /// Makes a leader propose to take charge.
+    /// Proposes `TakeCharge` on behalf of a leader.
     pub fn try_to_take_charge(&mut self, node: usize) {
         let gap_measured = self.nodes[node].kitchen_clock.anchor().measured;
         self.nodes[node].is_trying = true;
@@ -119,7 +119,7 @@ impl Simulation {
         }
     }
 
-    /// Ends a node's tenure and lets another node lead.
+    /// Ends a node's tenure and transfers leadership.
     pub fn hand_over(&mut self, node: usize, why: &str) {
         self.announce(node, LeaderState::Down);
         self.end_tenure(node, why);
@@ -142,7 +142,7 @@ impl Simulation {
         self.raise_rules(node);
     }
 
-    /// Proposes a newer rules version as soon as the programs of all members support it.
+    /// Proposes a newer rules version as soon as all members support it.
     fn raise_rules(&mut self, node: usize) {
         let heard = self.nodes.iter().zip(1u64..).map(|(it, id)| (id, it.knows)).collect();
         let (it, members) = (&self.nodes[node], 1..=self.nodes.len() as u64);

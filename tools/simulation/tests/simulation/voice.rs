@@ -1,4 +1,4 @@
-//! Messages from a node in charge: its announcements, and the instructions selected by `dispatch::due`.
+//! Publishes leader announcements and the instructions selected by `dispatch::due`.
 
 use std::rc::Rc;
 
@@ -10,7 +10,8 @@ use crate::agenda::Event;
 use crate::bus::{Packet, Sender};
 use crate::run::Simulation;
 
-/// Time after a device's heartbeat during which its instructions are sent over the same link, as in `leader::serve::link_of`.
+/// For this long after a heartbeat, a device's instructions use the link that the heartbeat arrived on, as in
+/// `leader::serve::link_of`.
 const LINK_MS: Millis = 3_000;
 
 impl Simulation {

@@ -23,7 +23,7 @@ use super::{CONFIGURED_ADMIN, Mode, Options};
 /// Name of the token file in the data directory.
 pub const FILE: &str = "admin-token";
 
-/// Pause before retrying a failed proposal or file write.
+/// Delay before retrying a failed proposal or file write.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Ensures that the kitchen has an admin token. Runs until it has one or until `stop` is cancelled.

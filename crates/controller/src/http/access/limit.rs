@@ -1,4 +1,4 @@
-//! Rate limits with one token bucket per caller. The buckets are kept in memory, and their number is limited. All values are integers, and
+//! Token-bucket rate limiting, with one bucket per caller. The buckets are kept in a bounded in-memory map. All values are integers, and
 //! the caller passes in the time.
 
 use std::collections::BTreeMap;
@@ -39,7 +39,7 @@ impl<K: Ord> Limiter<K> {
         Self { bucket, levels: Mutex::default() }
     }
 
-    /// Takes one request from a bucket. If the bucket is empty, returns the number of seconds to wait.
+    /// Charges one request to the bucket for `key`. If the bucket is empty, returns the number of seconds to wait.
     pub fn take(&self, key: K, now_ms: u64) -> Result<(), u32> {
         let mut levels = self.levels();
         let key = self.place(&mut levels, key, now_ms);
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn bucket_allows_burst_and_is_refilled_at_constant_rate() {
+    fn bucket_allows_burst_then_refills_at_constant_rate() {
         let limiter = limiter();
         assert_eq!((0..3).filter(|_| limiter.take(1, 1_000).is_ok()).count(), 3);
         assert_eq!(limiter.take(1, 1_000), Err(1));
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn request_is_allowed_after_returned_waiting_time() {
+    fn request_is_allowed_after_retry_delay() {
         let slow = Limiter::new(Bucket { per_s_milli: 100, burst: 1 });
         assert_eq!((slow.take(1, 0), slow.take(1, 0)), (Ok(()), Err(10)));
         assert_eq!(slow.take(1, 10_000), Ok(()));

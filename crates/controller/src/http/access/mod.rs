@@ -1,4 +1,4 @@
-//! Authentication and authorization. Each request carries a bearer token, and one table defines the rights of each role (`routes`).
+//! Authentication and authorization. Each request carries a bearer token, and one table defines each role's permissions (`routes`).
 //!
 //! Only admins may use routes that are not in the table. All invalid tokens get the same response, whether they are unknown, expired or revoked. A
 //! follower checks tokens against the state that it has applied. Forwarded requests carry the token, and the leader checks it again. Only SHA-256
@@ -41,9 +41,9 @@ pub const CONFIGURED_ADMIN: &str = "admin";
 /// The caller of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caller {
-    /// A caller of an API that does not require tokens. The name that the caller gives is not verified.
+    /// Any caller when authentication is disabled. The name that the caller supplies is not verified.
     Anybody,
-    /// A caller of a route that needs no token.
+    /// An anonymous caller on a public route.
     Unknown,
     /// A caller with the admin token from the configuration.
     Configured,
@@ -61,7 +61,7 @@ pub enum Caller {
 }
 
 impl Caller {
-    /// Returns the caller's role. None for callers of routes that need no token.
+    /// Returns the caller's role. None for anonymous callers on public routes.
     pub fn role(&self) -> Option<Role> {
         match self {
             Self::Anybody | Self::Configured => Some(Role::Admin),
@@ -144,7 +144,7 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     let caller = api.identify(request.headers()).ok_or_else(|| api.unknown(peer(request)))?;
     api.limit(&caller)?;
     api.note_use(&caller, request.headers());
-    // An unknown path returns only a problem, so any authenticated caller may request it.
+    // An unknown path only returns an error, so any authenticated caller may request it.
     let allowed = path.is_none_or(|path| caller.role().is_some_and(|role| who(request.method(), path).has(role)));
     if allowed { Ok(caller) } else { Err(forbidden(request, &caller)) }
 }
@@ -153,7 +153,7 @@ fn peer(request: &Request) -> Option<IpAddr> {
     request.extensions().get::<Peer>().map(|peer| peer.0.ip())
 }
 
-/// Returns the problem for a caller whose role does not allow the request. Logs the request, because it may be an attack.
+/// Builds the 403 error for a caller whose role lacks permission. Logs the request, because it may be an attack.
 fn forbidden(request: &Request, caller: &Caller) -> Problem {
     let (name, role) = (caller.name().unwrap_or_default(), caller.role().map_or("none", Role::as_str));
     let (method, path) = (request.method(), request.uri().path());
@@ -246,9 +246,9 @@ fn is_unexpired(caller: &Caller, wall_ms: u64) -> bool {
 
 /// Rate limits for callers.
 pub struct Limits {
-    /// Limits the requests made with each token.
+    /// Request rate limit per token.
     requests: Limiter<String>,
-    /// Limits the requests that each address makes without a valid token.
+    /// Limit on failed authentications per client address.
     failures: Limiter<limit::Address>,
 }
 
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn actor_consists_of_token_name_and_claimed_name() {
+    fn actor_combines_token_name_and_claimed_name() {
         let tablet = holder("tablet", None);
         assert_eq!(tablet.actor(None), "tablet");
         assert_eq!(tablet.actor(Some("tablet")), "tablet");

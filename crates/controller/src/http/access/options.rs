@@ -1,4 +1,4 @@
-//! Options for access to the API.
+//! API access control options.
 
 use std::path::PathBuf;
 
@@ -10,7 +10,7 @@ use brigade_kitchen::TokenHash;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Mode {
-    /// Every request needs a token with sufficient rights.
+    /// Every request needs a token with sufficient permissions.
     #[default]
     Tokens,
     /// Every caller has full access. Intended for the demo and for tests on loopback.
@@ -23,18 +23,17 @@ pub struct Options {
     pub mode: Mode,
     /// Hash of the admin token from the configuration, if there is one.
     pub admin: Option<TokenHash>,
-    /// Directory for the file with the first admin token: the node's data directory. None: this node does not create that token.
+    /// Directory to write the first admin token to: the node's data directory. If None, this node does not create the token.
     pub first_token_dir: Option<PathBuf>,
-    /// Maximum average number of requests per second with each token.
+    /// Maximum sustained requests per second for each token.
     pub requests_per_s: u64,
-    /// Number of requests without a valid token, per minute and client address, that get status 401. Further requests get status 429.
+    /// Maximum failed authentications per minute from one client address. Beyond this limit, the status is 429 instead of 401.
     pub failures_per_min: u64,
 }
 
 /// Default request limit for each token. A wall screen makes about 100 requests per second, and twenty screens may share a token.
 pub const REQUESTS_PER_S: u64 = 2_000;
-/// Default limit on requests without a valid token, for each client address. This leaves room for typos, and for programs that keep using an old
-/// token.
+/// Default limit on failed authentications per client address. This leaves room for typos, and for programs that keep using an old token.
 pub const FAILURES_PER_MIN: u64 = 60;
 
 impl Options {

@@ -1,4 +1,4 @@
-//! The rights of each role: one row for each method and path. Only admins may use routes that are not listed.
+//! The permission table, with one row per method and path. Only admins may use routes that are not listed.
 //!
 //! Tests compare this table with docs/operate/access.md and with the router.
 
@@ -44,15 +44,15 @@ const READ_ORDERS: Who = Who::Roles(&[Role::Viewer, Role::Operator, Role::Shop])
 const READ_KITCHEN: Who = Who::Roles(&[Role::Viewer, Role::Operator]);
 /// Callers that may operate the kitchen.
 const OPERATE: Who = Who::Roles(&[Role::Operator]);
-/// Callers that may place orders: people at the site, and shops.
+/// Callers that may place orders: on-site staff and shops.
 const PLACE_ORDERS: Who = Who::Roles(&[Role::Operator, Role::Shop]);
-/// The main backend in poll mode. Through the exchange, it assigns orders. It also changes recipes and settings, if the
-/// site allows that.
+/// The main backend in poll mode. It uses the exchange to assign orders and, if `backend.accept_configuration` is true,
+/// to change recipes and settings.
 const EXCHANGE: Who = Who::Roles(&[Role::Backend]);
 /// Only admins.
 const ADMIN_ONLY: Who = Who::Roles(&[]);
 
-/// Method, path as in the router, and the callers that may use it.
+/// An access rule: method, route pattern and permitted callers.
 pub type Rule = (&'static str, &'static str, Who);
 
 /// Routes that need no token. The web page and its files need none either (`page::is_file`).
@@ -118,7 +118,7 @@ pub const RULES: [Rule; 55] = [
     ("DELETE", "/v1/tokens/{id}", ADMIN_ONLY),
 ];
 
-/// Returns the callers that may use a route. HEAD has the same rights as GET.
+/// Returns the callers that may use a route. HEAD is treated as GET.
 pub fn who(method: &Method, path: &str) -> Who {
     let method = if method == Method::HEAD { "GET" } else { method.as_str() };
     let rule = OPEN.iter().chain(&RULES).find(|(m, p, _)| *m == method && *p == path);
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn viewers_can_only_read_and_operators_have_all_rights_of_viewers() {
+    fn viewer_role_is_read_only_subset_of_operator() {
         for (method, path, who) in RULES {
             // A quote is a POST request because it needs a body, but it places no order.
             let reads = method == "GET" || path == "/v1/quotes";

@@ -1,4 +1,4 @@
-//! Records when each token was last used, to the hour. This happens in the background, with at most one log entry per token and hour.
+//! Records when each token was last used, to the hour. This happens in the background, with at most one log entry per token per hour.
 //!
 //! The leader proposes the entry. A follower can't prove to the leader that a token was used, so it sends the leader a small request with that token.
 
@@ -14,7 +14,7 @@ use brigade_net::clock::wall_ms;
 use super::super::Api;
 use super::Caller;
 
-/// For each token, the last hour of use that this replica has recorded or is recording. Revoked tokens are removed, so the map stays small.
+/// Hour of each token's last use, as recorded by this replica, including updates in flight. Revoked tokens are removed, so the map stays small.
 #[derive(Default)]
 pub struct RecordedUses(Mutex<BTreeMap<TokenId, u64>>);
 
@@ -39,7 +39,7 @@ impl RecordedUses {
 }
 
 impl Api {
-    /// Records in the background that the token was used in this hour, if necessary.
+    /// Updates the token's last-used hour in the background, unless it is already current.
     pub(super) fn note_use(&self, caller: &Caller, headers: &HeaderMap) {
         let Caller::Holder { token, used_hour, .. } = caller else { return };
         let hour = hour_of(wall_ms());

@@ -75,11 +75,11 @@ pub struct FoodPage {
     next: Option<String>,
     /// Column names, as in the first line of the CSV file.
     header: String,
-    /// End of the hash chain.
+    /// Head of the hash chain.
     chain: ChainView,
 }
 
-/// End of the hash chain over all records.
+/// Head of the hash chain over all records.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ChainView {
     /// Number of records written so far, including those that have since been deleted.
@@ -156,8 +156,7 @@ fn item(record: &Record) -> Map<String, Value> {
     named.chain([("line".to_owned(), Value::from(record.line.as_str()))]).collect()
 }
 
-/// Returns a CSV file. The records are read while the file is being sent, so they do not all have to fit in memory. If a record can't be read, the
-/// connection is closed early.
+/// Streams the records as a CSV file, so they do not all have to fit in memory. If a record can't be read, the connection is closed early.
 fn file(reader: Reader, range: Range, limit: usize) -> Response {
     let lines = async_stream::stream! {
         yield Ok(format!("{}\r\n", text::csv(COLUMNS)));

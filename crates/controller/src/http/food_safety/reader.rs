@@ -11,7 +11,7 @@ use super::Range;
 
 /// A food-safety record.
 pub(super) struct Record {
-    /// Number in the hash chain, starting at 1.
+    /// Position in the hash chain, starting at 1.
     pub number: u64,
     /// Time when the record was written, in milliseconds since 1970.
     wall: u64,
@@ -19,7 +19,7 @@ pub(super) struct Record {
     pub line: String,
 }
 
-/// Access to the records in the archive.
+/// Reads records from the archive.
 #[derive(Clone)]
 pub(super) struct Reader(RaftNode);
 
@@ -57,7 +57,7 @@ impl Reader {
         Ok(records.into_iter().filter(|record| record.number <= range.last).collect())
     }
 
-    /// Returns how many of the first `records` records were written before this wall-clock time.
+    /// Returns how many of the first `records` records were written before the wall-clock time `wall`.
     fn before(&self, wall: u64, records: u64) -> io::Result<u64> {
         let (mut low, mut high) = (0, records);
         while low < high {

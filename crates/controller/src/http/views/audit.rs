@@ -1,4 +1,4 @@
-//! Records of the audit log.
+//! API representation of audit records.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -18,7 +18,7 @@ pub struct AuditPage {
     pub next: Option<u64>,
 }
 
-/// A request that changed something, or tried to.
+/// An audit record of a successful or attempted change.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AuditView {
     /// Record number, starting at 1.
@@ -27,18 +27,18 @@ pub struct AuditView {
     pub index: u64,
     /// Time of the request (RFC 3339, UTC).
     pub at: String,
-    /// Name of the token. If the caller gave another name, that name follows after a colon, as in `tablet: ann`.
+    /// Name of the token. If the caller supplied a different name, it is appended after a colon, as in `tablet: ann`.
     pub actor: String,
     /// Role of the token. Null if the API requires no tokens, in which case `actor` is unverified.
     #[schema(value_type = Option<TokenRoleWord>)]
     pub role: Option<&'static str>,
     /// Requested operation, given by its `operationId` in this description, such as `hold_device`.
     pub action: String,
-    /// Object of the request, given by the request's path without `/v1/`, such as `devices/oven1`.
+    /// Target of the request: its path without `/v1/`, such as `devices/oven1`.
     pub object: String,
     /// Human-readable details, such as the pizzas of an order, the changed settings or the new node.
     pub detail: String,
-    /// Reason that the caller gave. Empty if the caller gave none.
+    /// Reason supplied by the caller, or an empty string.
     pub reason: String,
     /// Outcome of the request.
     #[schema(value_type = AuditOutcomeWord)]

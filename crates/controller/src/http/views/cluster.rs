@@ -18,9 +18,9 @@ pub struct ClusterView {
     pub version: String,
     /// Version of the replicated rules that all replicas use. It increases as soon as the software of all members supports a newer version.
     pub rules: u32,
-    /// Node number of the replica that served the request.
+    /// Node ID of the replica that served the request.
     pub seen_by: u64,
-    /// Node number of the leader. Null if this replica does not know who the leader is.
+    /// Node ID of the leader. Null if unknown to this replica.
     pub leader: Option<u64>,
     /// Current Raft term.
     pub term: u64,
@@ -33,7 +33,7 @@ pub struct ClusterView {
     pub log: LogView,
     /// Milliseconds since a majority of the voters last acknowledged the leader. Only known to the leader.
     pub quorum_age_ms: Option<u64>,
-    /// Whether this replica is in charge of the devices, and its counters.
+    /// Tenure status and counters of this replica.
     pub tenure: TenureView,
     /// Disk space of the replica that served the request.
     pub storage: StorageView,
@@ -46,7 +46,7 @@ pub struct StorageView {
     pub low: bool,
     /// Free space that the controller can use, in bytes. Null if the file system does not report it.
     pub free_bytes: Option<u64>,
-    /// Free space below which new orders are refused, in bytes.
+    /// Minimum free space needed to accept new orders, in bytes.
     pub free_min_bytes: u64,
 }
 
@@ -60,7 +60,7 @@ impl From<Space> for StorageView {
 /// A member of the cluster.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct MemberView {
-    /// Node number.
+    /// Node ID.
     pub node: u64,
     /// Role in the Raft cluster, according to the replica that served the request.
     #[schema(value_type = RoleWord)]
@@ -94,7 +94,7 @@ pub struct LogView {
     pub snapshot: Option<u64>,
 }
 
-/// Whether a replica is in charge of the devices. The counters start at 0 when its process starts.
+/// Tenure status of a replica. The counters reset when its process restarts.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct TenureView {
     /// Whether this replica is in charge and sends instructions to the devices.
@@ -103,7 +103,7 @@ pub struct TenureView {
     pub epoch: Option<u64>,
     /// Number of times that the replica has taken charge.
     pub tenures: u64,
-    /// Number of instructions sent to devices, including repetitions.
+    /// Number of instructions sent to devices, including retransmissions.
     pub instructions_published: u64,
     /// Number of leases sent in response to devices' heartbeats.
     pub leases_answered: u64,
@@ -127,7 +127,7 @@ pub struct BrokerView {
 /// Result of a leadership transfer.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct TransferView {
-    /// Node number of the new leader.
+    /// Node ID of the new leader.
     pub leader: u64,
 }
 

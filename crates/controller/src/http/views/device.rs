@@ -1,4 +1,4 @@
-//! Devices, as the API returns them.
+//! API representation of devices.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -12,7 +12,7 @@ use super::words::{
     ActionWord, ConditionWord, DeviceKindWord, DeviceStateWord, LifeWord, ModeWord, RecoveryWord, StandingWord,
 };
 
-/// A device: a robot, oven or camera, or a person who does the work of one.
+/// A device: a robot, oven or camera, or a person standing in for one.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct DeviceView {
     /// Device ID.
@@ -54,7 +54,7 @@ pub struct DeviceView {
     /// Tasks that the device can perform.
     #[schema(value_type = Vec<ActionWord>)]
     pub actions: Vec<&'static str>,
-    /// Places that hold one pizza each: a robot's grippers, an oven's slots or a camera's views.
+    /// Lanes, each of which holds one pizza: a robot's grippers, an oven's slots or a camera's views.
     pub lanes: Vec<LaneView>,
     /// Boot ID as 16 hex digits. The device chooses a new random ID each time it starts.
     pub boot: Option<String>,
@@ -78,7 +78,7 @@ pub struct DeviceView {
 pub struct QuarantineView {
     /// Milliseconds until the quarantine ends. Null if it lasts until an operator releases the device.
     pub ends_in_ms: Option<i64>,
-    /// Number of quarantines of this device so far. Each one lasts longer than the previous one.
+    /// Number of times the device has been quarantined. Each quarantine lasts longer than the previous one.
     pub number: u32,
 }
 
@@ -92,7 +92,7 @@ pub struct LaneView {
     pub content: Option<String>,
     /// IDs of the attempts that may still be using this lane.
     pub attempts: Vec<String>,
-    /// Number of the incident that asks a person to clear the lane.
+    /// ID of the incident raised to have the lane cleared, if any.
     pub incident: Option<u64>,
 }
 

@@ -47,7 +47,7 @@ pub struct EventView {
     /// Instruction ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub instruction: Option<String>,
-    /// Incident number.
+    /// Incident ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incident: Option<u64>,
     /// Recipe ID.
@@ -56,7 +56,7 @@ pub struct EventView {
     /// Token ID. This is not the secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,
-    /// Node number.
+    /// Node ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<u64>,
     /// Epoch of the node in charge.
@@ -68,7 +68,7 @@ pub struct EventView {
     /// New state or result.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// Human-readable details, such as a reason, a question or an answer.
+    /// Human-readable details, such as a reason, or an incident's description or resolution.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
     /// ID of the pizza that replaces a discarded one.

@@ -45,7 +45,7 @@ pub struct PizzaHistory {
 pub struct AttemptView {
     /// Step that was attempted, such as `prep`, `load`, `bake`, `unload` or an inspection.
     pub job: &'static str,
-    /// Number of the attempt at this step.
+    /// Attempt number for this step.
     pub number: u32,
     /// ID of the device.
     pub device: String,

@@ -1,4 +1,4 @@
-//! Incidents, which are questions that people must answer, and the decisions on them.
+//! API representation of incidents and their resolutions.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -10,29 +10,29 @@ use brigade_protocol::Id;
 use super::time::{rfc3339, until};
 use super::words::QuestionWord;
 
-/// An incident: a question that a person must answer.
+/// An incident: a situation that needs an operator's decision.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct IncidentView {
-    /// Incident number.
+    /// Incident ID.
     pub id: u64,
-    /// Kind of question.
+    /// Kind of incident.
     #[schema(value_type = QuestionWord)]
     pub kind: &'static str,
-    /// Text of the question, with the possible decisions.
+    /// Prompt for the operator, including the possible decisions.
     pub question: String,
     /// Possible decisions.
     #[schema(value_type = Vec<DecisionWord>)]
     pub decisions: &'static [&'static str],
-    /// ID of the pizza that the question is about.
+    /// ID of the affected pizza.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pizza: Option<String>,
-    /// ID of the order that the question is about.
+    /// ID of the affected order.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
-    /// ID of the device that the question is about.
+    /// ID of the affected device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
-    /// Lane of the device that the question is about.
+    /// Affected lane of the device.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u8>)]
     pub lane: Option<Lane>,
@@ -40,19 +40,20 @@ pub struct IncidentView {
     pub raised_at: String,
     /// Milliseconds since the incident was raised.
     pub raised_ago_ms: i64,
-    /// Milliseconds until the kitchen automatically chooses the safe answer. Missing if only a person can decide.
+    /// Milliseconds until the kitchen resolves the incident with the safe default. Missing if it must be resolved
+    /// manually.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub decides_itself_in_ms: Option<i64>,
     /// Whether the incident is still open.
     pub open: bool,
-    /// The answer. Null while the incident is open.
+    /// The resolution. Null while the incident is open.
     pub answer: Option<AnswerView>,
 }
 
-/// The answer to an incident.
+/// The resolution of an incident.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AnswerView {
-    /// The decision, or why the question no longer needs an answer.
+    /// The decision, or the reason why none is needed any more.
     pub decision: String,
     /// Name of the person who made the decision. Empty if the kitchen closed the incident itself.
     pub actor: String,
@@ -123,7 +124,7 @@ fn kind(question: &Question) -> (&'static str, &'static [&'static str]) {
     }
 }
 
-/// A person's decision on an incident.
+/// A request to resolve an incident.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[schema(examples(json!({ "decision": "lane_clear", "actor": "ann", "reason": "wiped it" })))]
 #[serde(deny_unknown_fields)]
@@ -145,15 +146,15 @@ pub struct DecisionBody {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DecisionWord {
-    /// The pizza is gone. It is made again.
+    /// The pizza is gone and will be remade.
     PizzaGone,
-    /// The pizza is at the given place, and it is good.
+    /// The pizza is at `place` and in good condition.
     OnDevice,
     /// The lane is empty.
     LaneClear,
     /// The pizza is good.
     Good,
-    /// The pizza is bad. It is made again.
+    /// The pizza is bad and will be remade.
     Bad,
     /// Try to make the item again.
     Retry,
@@ -198,7 +199,7 @@ impl DecisionBody {
 /// An escalation: a device that has failed too often.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct EscalationView {
-    /// Escalation number.
+    /// Escalation ID.
     pub id: u64,
     /// Device ID.
     pub device: String,

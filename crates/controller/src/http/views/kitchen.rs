@@ -20,7 +20,7 @@ pub struct KitchenView {
     pub kitchen: String,
     /// Human-readable status: the state, with the affected stages in parentheses.
     pub status: String,
-    /// Status as a single keyword, for programs.
+    /// Machine-readable status keyword.
     #[schema(value_type = KitchenStateWord)]
     pub state: String,
     /// Available and total devices, oven slots and camera views for each stage.
@@ -41,7 +41,7 @@ pub struct KitchenView {
     pub limit: Option<LimitView>,
     /// Current production rate, compared with the maximum. Null if a stage has no available device.
     pub rate: Option<RateView>,
-    /// Number of incidents waiting for a person's decision.
+    /// Number of unresolved incidents.
     pub open_incidents: usize,
     /// Number of instructions that devices have not reported on yet.
     pub instructions_open: usize,
@@ -56,11 +56,11 @@ pub struct KitchenView {
 /// State of the connection to the main backend.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BackendView {
-    /// Time for which the kitchen may still start backend orders without hearing from the backend again, in milliseconds. 0 if that time is over.
+    /// Time left on the assignment lease, in milliseconds, or 0 if it has expired. The kitchen starts backend orders only while the lease is valid.
     pub lease_left_ms: u64,
     /// Version of the backend's configuration that the kitchen uses.
     pub configuration: u64,
-    /// Why a part of that configuration was refused. Null if all of it was accepted.
+    /// Why part of the backend's configuration was refused. Null if all of it was accepted.
     pub configuration_refused: Option<String>,
     /// Number of status changes and escalations that were dropped because too many were waiting for the backend. If it increases, check the
     /// connection.
@@ -70,11 +70,11 @@ pub struct BackendView {
 /// Available and total capacity for each stage.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct CapacityView {
-    /// Robots before the oven, which prepare pizzas.
+    /// Before-oven robots, which prepare pizzas.
     pub prep: UpOf,
     /// Oven slots.
     pub bake: UpOf,
-    /// Robots after the oven, which slice and pack.
+    /// After-oven robots, which slice and pack.
     pub finish: UpOf,
     /// Camera views, which inspect pizzas.
     pub inspect: UpOf,
@@ -83,18 +83,18 @@ pub struct CapacityView {
 /// Available and total capacity of one stage.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct UpOf {
-    /// Number that are available now, including busy ones.
+    /// Units currently available, including busy ones.
     pub up: u32,
-    /// Total number in the kitchen.
+    /// Total units in the kitchen.
     pub of: u32,
 }
 
 /// The controller node that is in charge of the devices.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct InChargeView {
-    /// Node number.
+    /// Node ID.
     pub node: u64,
-    /// Epoch of the node's current tenure. It increases with each change of the node in charge.
+    /// Epoch of the node's current tenure. It increases each time a node takes charge.
     pub epoch: u64,
     /// Milliseconds since the node took charge.
     pub since_ms: i64,
@@ -113,7 +113,7 @@ pub struct LimitView {
     pub bounded_by: &'static str,
 }
 
-/// Production rate, compared with the maximum of the line.
+/// Production rate, compared with the line's maximum.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct RateView {
     /// Current rate, measured over the last few pizzas.
@@ -126,12 +126,11 @@ pub struct RateView {
     /// Stage that limits the maximum rate.
     #[schema(value_type = BottleneckWord)]
     pub bottleneck: &'static str,
-    /// Percentage by which the maximum rate would increase if that stage had one more device or oven slot.
+    /// Gain in the maximum rate from adding one device or oven slot to the bottleneck stage, in percent.
     pub one_more_gives_percent: f64,
 }
 
-/// Data from which the limit and the rate are computed. It is copied while the kitchen is locked, so that the computation can run after the lock is
-/// released.
+/// Inputs for computing `limit` and `rate`. They are copied while the kitchen is locked, so that the computation can run after the lock is released.
 pub struct Backlog {
     queued: Vec<RecipeId>,
     recipes: BTreeMap<RecipeId, Recipe>,

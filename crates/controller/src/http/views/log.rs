@@ -19,11 +19,11 @@ pub struct LogView {
     /// Kind of event.
     #[schema(value_type = EventWord)]
     pub event: String,
-    /// ID of the order that the event is about.
+    /// ID of the related order, if any.
     pub order: Option<String>,
-    /// ID of the device that the event is about.
+    /// ID of the related device, if any.
     pub device: Option<String>,
-    /// Further human-readable details, as names and values.
+    /// Additional human-readable details, as name-value pairs.
     pub text: String,
 }
 

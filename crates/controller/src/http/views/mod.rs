@@ -23,7 +23,7 @@ pub mod words;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// A complete list, which is not divided into pages.
+/// A complete, unpaginated list.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Items<T> {
     /// The entries of the list.

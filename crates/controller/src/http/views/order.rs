@@ -1,4 +1,4 @@
-//! Orders, as the API returns them.
+//! API representation of orders.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -14,7 +14,7 @@ use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWor
 /// An order with its pizzas.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct OrderView {
-    /// ID that the client chose.
+    /// Client-supplied order ID.
     pub id: String,
     /// Order number: the log index of the entry that accepted the order. Later orders have higher numbers.
     pub number: u64,
@@ -33,7 +33,7 @@ pub struct OrderView {
     pub items: Vec<String>,
     /// Time when the order was placed (RFC 3339, UTC).
     pub placed_at: String,
-    /// Time by which the kitchen promised to complete the order (RFC 3339, UTC).
+    /// Promised completion time (RFC 3339, UTC).
     pub promised_at: String,
     /// Milliseconds until the promised time. Negative if the order is late. Present only while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,10 +41,10 @@ pub struct OrderView {
     /// Time when the order was closed (RFC 3339, UTC). Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<String>,
-    /// Milliseconds from when the order was placed until it was closed. Missing while the order is open.
+    /// Time from placing the order to closing it, in milliseconds. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub took_ms: Option<i64>,
-    /// Milliseconds from the promised time until the order was closed. Negative if the order was early. Missing while the order is open.
+    /// How long after the promised time the order was closed, in milliseconds. Negative if the order was early. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub late_ms: Option<i64>,
     /// Why the order was cancelled, failed or returned.
@@ -67,7 +67,7 @@ pub struct DiscardedView {
     /// State of the pizza before it was discarded.
     #[schema(value_type = PizzaStateWord)]
     pub state: String,
-    /// Milliseconds from when the order was placed until the pizza was discarded.
+    /// When the pizza was discarded, in milliseconds since the order was placed.
     pub after_ms: i64,
 }
 
@@ -83,7 +83,7 @@ impl OrderView {
     /// Builds the view of a closed order from the archive.
     pub fn archived(archived: &ArchivedOrder) -> Self {
         let order = &archived.order;
-        // For a closed order, durations are counted up to the time when it was closed.
+        // Durations stop counting when the order is closed.
         let now = order.ended_at.unwrap_or(order.placed_at);
         let mut view = Self::of(order, archived.pizzas.iter().map(|p| PizzaView::of(p, now)).collect());
         view.took_ms = order.ended_at.map(|at| until(at, order.placed_at));
@@ -159,7 +159,7 @@ impl StatusFilter {
     pub const WORDS: &str =
         "all, open, ended, accepted, in_progress, ready, collected, cancelled, failed, returned, new or completed";
 
-    /// Returns true if the list includes orders with this status.
+    /// Returns true if `status` passes the filter.
     pub fn matches(self, status: OrderStatus) -> bool {
         match self {
             Self::All => true,

@@ -1,4 +1,4 @@
-//! Pizzas, as the API returns them.
+//! API representation of pizzas.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -23,18 +23,18 @@ pub struct PizzaView {
     /// Production state. QUEUED pizzas have not been started, and PACKED ones are done.
     #[schema(value_type = PizzaStateWord)]
     pub state: String,
-    /// Milliseconds since the pizza entered this state. If the order is closed, the time is counted until the order was closed.
+    /// Milliseconds since the pizza entered this state. Stops counting when the order is closed.
     pub since_ms: i64,
     /// Holder of the pizza: `nobody` (not started or discarded), `device`, `between` (being moved), `counter` (packed) or `unknown`.
     #[schema(value_type = CustodyWord)]
     pub custody: &'static str,
-    /// Device and lane that hold the pizza, such as `robot1/0`. While the pizza is being moved, the place that it is coming from.
+    /// Device and lane that hold the pizza, such as `robot1/0`. During a transfer, this is the source.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<String>,
-    /// Device and lane that the pizza is being moved to.
+    /// Destination device and lane during a transfer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// Oven and slot that are reserved for the pizza or hold it.
+    /// Oven and slot reserved for or occupied by the pizza.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oven: Option<String>,
     /// ID of the robot that will take the pizza out of the oven.
@@ -49,24 +49,24 @@ pub struct PizzaView {
     /// Milliseconds until the dough becomes stale.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stale_in_ms: Option<i64>,
-    /// Inspection whose result the pizza is waiting for.
+    /// Pending inspection that the pizza is waiting for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits_for: Option<String>,
-    /// Number of the incident that a person must resolve before work on the pizza can continue.
+    /// ID of the incident that is blocking work on the pizza, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incident: Option<u64>,
     /// Why the pizza was discarded.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<SpoiledWord>)]
     pub discarded: Option<String>,
-    /// The rejection, if a person rejected the pizza. Otherwise missing.
+    /// Manual rejection of the pizza, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub word: Option<WordView>,
-    /// Results of the inspections, by cameras and people.
+    /// Results of camera and manual inspections.
     pub judgements: Vec<JudgementView>,
 }
 
-/// A person's decision to reject a pizza.
+/// A manual rejection of a pizza.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct WordView {
     /// Name of the person who rejected the pizza.

@@ -1,4 +1,4 @@
-//! Quotes, and explanations of waiting pizzas and idle devices.
+//! API representation of quotes, and of explanations for waiting pizzas and idle devices.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -12,10 +12,10 @@ use super::time::wall_of;
 /// An estimate of when an order would be ready.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct QuoteView {
-    /// Milliseconds within which the order will be ready with a probability of 50%.
+    /// Estimated time until the order is ready (median), in milliseconds.
     #[schema(value_type = u64)]
     pub ready_in_p50_ms: Millis,
-    /// Milliseconds within which the order will be ready with a probability of 95%.
+    /// Estimated time until the order is ready (95th percentile), in milliseconds.
     #[schema(value_type = u64)]
     pub ready_in_p95_ms: Millis,
     /// `ready_in_p50_ms` as a wall-clock time (RFC 3339, UTC).
@@ -24,7 +24,7 @@ pub struct QuoteView {
     pub ready_at_p95: String,
     /// Number of waiting pizzas that would be made before this order.
     pub pizzas_ahead: usize,
-    /// Time within which the kitchen would promise to complete the order, in milliseconds.
+    /// Lead time that the kitchen would promise for the order, in milliseconds.
     #[schema(value_type = u64)]
     pub promise_ms: Millis,
     /// Whether the order would be ready by the promised time with a probability of 95%.
@@ -50,11 +50,11 @@ impl QuoteView {
 /// A reason why a device or pizza is in its current state.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct WhyView {
-    /// Reason as a fixed keyword, for programs.
+    /// Machine-readable reason code.
     pub reason: &'static str,
     /// Human-readable explanation.
     pub text: String,
-    /// Milliseconds until this is expected to change. Null if unknown.
+    /// Milliseconds until the state is expected to change. Null if unknown.
     #[schema(value_type = Option<u64>)]
     pub changes_in_ms: Option<Millis>,
 }

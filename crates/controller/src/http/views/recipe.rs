@@ -1,4 +1,4 @@
-//! Recipes and settings. To change them, clients read them, modify them and write them back as a whole.
+//! API representation of recipes and settings. Clients update them with a read-modify-write of the whole object.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ pub struct RecipeView {
     pub id: String,
     /// Version of the recipe. It increases with each change.
     pub version: u32,
-    /// The fields that can be written.
+    /// The writable fields.
     #[serde(flatten)]
     pub body: RecipeBody,
 }
@@ -32,7 +32,7 @@ pub struct RecipeBody {
     /// Display name.
     #[schema(max_length = 200)]
     pub title: String,
-    /// Time to prepare the pizza on a robot before the oven, from dough to topping, in milliseconds.
+    /// Time to prepare the pizza on a before-oven robot, from dough to topping, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub prep_ms: Millis,
     /// Time to put the pizza into the oven or take it out, in milliseconds.
@@ -41,10 +41,10 @@ pub struct RecipeBody {
     /// Baking time, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub bake_ms: Millis,
-    /// Time that a baked pizza may stay in the oven before it burns, in milliseconds.
+    /// How long a baked pizza may stay in the oven before it burns, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub window_ms: Millis,
-    /// Time that a prepared pizza may wait before its dough is stale, in milliseconds.
+    /// How long a prepared pizza may wait before its dough is stale, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub stale_ms: Millis,
     /// Time to slice and pack the pizza, in milliseconds.
@@ -114,7 +114,7 @@ impl RecipeView {
 }
 
 impl RecipeBody {
-    /// Returns the fields of a recipe that can be written.
+    /// Returns the writable fields of a recipe.
     pub fn of(recipe: &Recipe) -> Self {
         let gates = recipe.gates;
         Self {
@@ -201,18 +201,17 @@ macro_rules! settings {
 settings! {
     /// Whether new devices join the kitchen automatically. Otherwise an operator must adopt them.
     adopt_at_once: bool,
-    /// Number of failures within `failure_window_ms` after which a device is quarantined and reported to the main backend.
+    /// Failure threshold. A device that reaches it within `failure_window_ms` is quarantined and reported to the main backend.
     #[schema(minimum = 1, maximum = 1_000)]
     failures_max: u32,
-    /// Period in which `failures_max` counts failures, in milliseconds.
+    /// Time window for `failures_max`, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     failure_window_ms: Millis,
     /// Length of a device's first quarantine, in milliseconds. Each further quarantine lasts twice as long as the previous one, up to 32 times this
     /// length.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     quarantine_ms: Millis,
-    /// Time for which a kitchen that is out of order keeps backend orders that it has not started, in milliseconds. After that, it returns them to
-    /// the backend.
+    /// How long an out-of-order kitchen keeps unstarted backend orders before returning them to the backend, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     return_after_ms: Millis,
     /// Number of closed orders to keep: at least 100, or 0 to keep all. Values other than 0 require version 2 of the replicated rules.
@@ -222,35 +221,36 @@ settings! {
     /// Length of a start lease, in milliseconds. Without a valid lease, devices start no new tasks.
     #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
     lease_ms: Millis,
-    /// How long after the end of its last start lease a device may still start tasks that are waiting for a condition, in milliseconds.
+    /// Grace period after a device's last start lease expires, in milliseconds. During it, the device may still start tasks that are waiting for a
+    /// condition.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     orphan_ms: Millis,
     /// Maximum election timeout of the replicas, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
     election_max_ms: Millis,
-    /// Time after which an instruction expires if the device has not started it, in milliseconds.
+    /// How long a device has to start an instruction before the instruction expires, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     start_within_ms: Millis,
-    /// Time that a device has to report the end of a task after the task's time limit, in milliseconds. After that, the device is considered stuck.
+    /// Grace period for reporting the end of a task that has reached its time limit, in milliseconds. After that, the device is considered stuck.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     stuck_grace_ms: Millis,
     /// Maximum time that a pizza waits for a camera's inspection result, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     verdict_wait_ms: Millis,
-    /// Time that people have to find a missing pizza before it is made again, in milliseconds.
+    /// How long staff have to find a missing pizza before it is remade, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     uncertain_ms: Millis,
-    /// Capacity that the kitchen reserves in case a robot after the ovens fails. `off`: none. `shelf`: all pizzas can still be taken out of the ovens
-    /// in time, and put on a shelf if necessary. `strict`: they can also be packed.
+    /// Capacity that the kitchen reserves in case an after-oven robot fails. `off`: none. `shelf`: all pizzas can still be taken out of the ovens in
+    /// time, and put on a shelf if necessary. `strict`: they can also be packed.
     #[schema(value_type = NMinusOneWord)]
     n_minus_one: NMinusOne,
-    /// Number of slots (1 to 16) on each shelf where robots after the ovens can put down pizzas. At most 8 shelves.
+    /// Number of slots (1 to 16) on each shelf where after-oven robots can put down pizzas. At most 8 shelves.
     #[schema(schema_with = shelves)]
     shelves: BTreeMap<DeviceId, u8>,
     /// A pizza may be started before a more urgent one of the same priority if their promised times differ by at most this many milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     overtake_ms: Millis,
-    /// Default time within which the kitchen promises to complete an order, in milliseconds.
+    /// Default promised lead time for an order, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     promise_ms: Millis,
     /// Maximum expected delay after the promised time, in milliseconds. Orders that would be later than that are refused.
@@ -262,7 +262,7 @@ settings! {
     /// Maximum number of open pizzas in the kitchen.
     #[schema(minimum = 1, maximum = 1_000_000)]
     open_pizzas_max: u32,
-    /// Number of times that an item is made before a person must decide whether to continue.
+    /// Maximum number of tries at making an item before an operator must decide whether to continue.
     #[schema(minimum = 1, maximum = 1_000)]
     remakes_max: u16,
 }

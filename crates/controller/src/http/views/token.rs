@@ -1,4 +1,4 @@
-//! API tokens, without their secrets, and the access rights of the caller.
+//! API representation of tokens (without their secrets) and of the caller's permissions.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -64,7 +64,7 @@ impl std::fmt::Debug for AddedView {
     }
 }
 
-/// Access rights of the caller.
+/// The caller's permissions.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AccessView {
     /// Whether the API is open. An open API accepts all requests without a token.

@@ -1,6 +1,6 @@
-//! The sets of fixed values in the API, for the OpenAPI description. Clients can rely on these values.
+//! String enums of the API, as listed in the OpenAPI description. Clients can rely on these values.
 //!
-//! The kitchen's enums do not depend on the OpenAPI library, so their values are repeated here, and a test compares both. Adding a value
+//! The kitchen's enums do not depend on the OpenAPI library, so their values are repeated here, and a test checks that they match. Adding a value
 //! changes the API. docs/orders/api.md tells clients how to handle unknown values.
 
 use std::borrow::Cow;
@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-/// Returns the schema of a string that has one of these values.
+/// Returns the schema of a string enum with the values in `words`.
 fn one_of(words: &[&'static str], what: &str) -> RefOr<Schema> {
     let text = ObjectBuilder::new().schema_type(Type::String).enum_values(Some(words.iter().copied()));
     text.description(Some(what.trim())).into()
@@ -57,7 +57,7 @@ words! {
     VerdictWord: "PASS" "FAIL" "UNSURE";
     /// Role of a token. It determines which requests are allowed.
     TokenRoleWord: "viewer" "operator" "shop" "backend" "admin";
-    /// Outcome of a request. `begun` means that a cluster change was attempted. If the change fails, a second record says so.
+    /// Outcome of a request. `begun` means that a cluster change was attempted. If the change fails, a second record reports the failure.
     AuditOutcomeWord: "done" "unchanged" "begun" "refused";
     /// Kind of device.
     DeviceKindWord: "robot.before_oven" "oven" "robot.after_oven" "camera" "human";
@@ -79,7 +79,7 @@ words! {
     KitchenStateWord: "NORMAL" "DEGRADED" "DRAINING" "OUT_OF_ORDER";
     /// Limiting factor of the kitchen's production.
     BottleneckWord: "prep" "ovens" "finish" "the longest pizza";
-    /// Question that a person must answer.
+    /// Kind of incident.
     QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven";
     /// Capacity reserved in case a robot fails: none (off), enough to take all pizzas out of the ovens (shelf), or also enough to pack them (strict).
     NMinusOneWord: "off" "shelf" "strict";

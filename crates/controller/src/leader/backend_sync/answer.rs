@@ -1,4 +1,4 @@
-//! Converts the backend's answers into commands for the log.
+//! Converts the backend's responses into commands for the log.
 //!
 //! `plan` reads the kitchen and returns the commands in the order in which they must be proposed. Configuration comes
 //! first, because orders may refer to its recipes. Then come the lease, revocations and acknowledgements, and finally
@@ -19,31 +19,31 @@ use brigade_replica::RaftNode;
 /// Commands to propose.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Plan {
-    /// Names of recipes and settings, each with its command or the reason why it can't be parsed.
+    /// Recipe and settings updates, as pairs of a name and either a command or a parse error.
     pub configuration: Vec<(String, Result<Command, String>)>,
-    /// Everything else in the answer, such as the lease and acknowledgements. None if nothing has changed.
+    /// Everything else in the response, such as the lease and acknowledgements. None if nothing has changed.
     pub follow: Option<BackendAnswer>,
     /// Orders that the kitchen does not have yet.
     pub orders: Vec<AssignedOrder>,
 }
 
-/// Reason why an answer was not applied.
+/// Reason why a response was not applied.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The answer claims to belong to a request from the future.
+    /// The response's `as_of` timestamp is in the future.
     #[error("it belongs to a request from {as_of} ms, but the kitchen's time is only {now} ms")]
     FromTheFuture {
-        /// Time of the request, according to the answer.
+        /// Time of the request, according to the response.
         as_of: Millis,
         /// The kitchen's time.
         now: Millis,
     },
-    /// A number in the answer is higher than possible.
+    /// An acknowledgement or version in the response is impossibly high.
     #[error("{what} is {said}, but the kitchen is only at {known}: the answer was ignored")]
     Ahead {
         /// Name of the field.
         what: &'static str,
-        /// Value in the answer.
+        /// Value in the response.
         said: u64,
         /// The highest number that the kitchen has sent or applied.
         known: u64,
@@ -53,7 +53,7 @@ pub enum Error {
     Log(#[from] brigade_replica::ProposeError),
 }
 
-/// Limits on the changes that the main backend may make.
+/// Restrictions on changes made by the main backend.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ChangeLimits {
     /// Safety margin at the end of the assignment lease, in milliseconds. During this time, the kitchen starts no
@@ -63,7 +63,7 @@ pub struct ChangeLimits {
     pub accept_configuration: bool,
 }
 
-/// Applies an answer under the epoch of the node in charge. `asked` identifies the author of the changes for the audit
+/// Applies a response under the epoch of the node in charge. `asked` identifies the author of the changes for the audit
 /// log.
 pub async fn follow_answer(
     node: &RaftNode,
@@ -112,7 +112,7 @@ pub async fn follow_answer(
 /// it would ignore all later configurations.
 const VERSIONS_MAX: u64 = 10_000;
 
-/// Rejects an answer that acknowledges something that the kitchen never sent, or whose configuration version is
+/// Rejects a response that acknowledges something that the kitchen never sent, or whose configuration version is
 /// impossibly high.
 fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
     let meta = kitchen.meta();
@@ -129,12 +129,12 @@ fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
     }
 }
 
-/// Returns the commands that apply an answer to this kitchen.
+/// Returns the commands that apply a response to this kitchen.
 pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Plan {
     let is_here = |order: &Id, assignment: u64| {
         order_id(order).and_then(|id| kitchen.order(&id)).is_some_and(|o| o.is_assigned(assignment))
     };
-    // Returns true if the backend has not yet acknowledged the latest news about this assignment. Until it has, it may
+    // Returns true if the backend has not yet acknowledged the latest update for this assignment. Until it has, it may
     // still assign an order that this kitchen has already closed or returned.
     let has_pending_news = |order: &Id, number: u64| {
         let same = |news: &News| match news {
@@ -220,7 +220,7 @@ fn recipe(name: &Id, body: &serde_json::Value) -> Result<Recipe, String> {
     serde_json::from_value(body).map_err(|error| error.to_string())
 }
 
-/// Returns the current settings with the configuration's changes.
+/// Returns the current settings with the overrides from `configuration` applied.
 fn settings(present: &Settings, configuration: &Configuration) -> Result<Settings, String> {
     let mut all = serde_json::to_value(present).map_err(|error| error.to_string())?;
     let fields = all.as_object_mut().ok_or("settings must be a JSON object")?;

@@ -10,9 +10,8 @@ use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeReque
 
 use super::Options;
 
-/// Timeout for a response, in addition to the requested waiting time. This is more time than the backend needs to
-/// access its database.
-const ANSWER_LIMIT: Duration = Duration::from_secs(10);
+/// Response timeout, on top of the long-poll duration. Leaves the backend ample time to access its database.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum size of a response, in bytes. This is enough for several thousand orders.
 const ANSWER_BYTES_MAX: usize = 8 << 20;
@@ -31,7 +30,7 @@ pub enum Error {
         /// Beginning of the response body.
         detail: String,
     },
-    /// The response does not contain a valid answer.
+    /// The response body is invalid.
     #[error("the response can't be read: {0}")]
     Unreadable(String),
 }
@@ -65,12 +64,13 @@ impl BackendClient {
         self.present.fetch_add(1, Relaxed);
     }
 
-    /// Sends a request. The backend may wait for news for up to `wait_ms` milliseconds before it responds.
+    /// Sends a request. The backend may hold it open for up to `wait_ms` milliseconds while waiting for updates.
     pub async fn exchange(&self, request: &ExchangeRequest, wait_ms: Millis) -> Result<ExchangeAnswer, Error> {
         let unreachable = |error: reqwest::Error| Error::Unreachable(innermost(&error));
         let url = format!("{}/v1/kitchens/{}/exchange", self.url(), self.kitchen);
         let sent = self.client.post(url).query(&[("wait_ms", wait_ms)]).bearer_auth(&self.token).json(request);
-        let response = sent.timeout(ANSWER_LIMIT + Duration::from_millis(wait_ms)).send().await.map_err(unreachable)?;
+        let response =
+            sent.timeout(RESPONSE_TIMEOUT + Duration::from_millis(wait_ms)).send().await.map_err(unreachable)?;
         let status = response.status();
         if response.content_length().is_some_and(|bytes| bytes > ANSWER_BYTES_MAX as u64) {
             return Err(Error::Unreadable(format!("it has more than {ANSWER_BYTES_MAX} bytes")));

@@ -18,7 +18,7 @@ pub struct Logs {
 }
 
 impl Logs {
-    /// Returns the next lines if it is time to send them. Otherwise, returns none.
+    /// Returns the next batch of lines, or an empty list if no batch is due.
     pub async fn due(&mut self, shared: &Shared) -> Vec<LogLine> {
         if self.sent_at.is_some_and(|at| at.elapsed() < LOGS_EVERY) {
             return Vec::new();

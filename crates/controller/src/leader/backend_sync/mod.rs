@@ -1,12 +1,11 @@
 //! Synchronizes the kitchen with the main backend. This worker runs only during a tenure, so only the node in charge
 //! communicates with the backend.
 //!
-//! Two loops use the same exchange (`protocol::exchange`). `pull` keeps a request open at the backend to receive
-//! orders, and renews the assignment lease. `push` sends new outcomes, state and logs. Each loop repeats its request
-//! until the backend responds.
+//! Two loops use the same exchange (`protocol::exchange`). `pull` long-polls the backend for orders and renews the
+//! assignment lease. `push` sends new outcomes, state and logs. Each loop retries until the backend responds.
 //!
-//! The replicated state holds everything that the next node in charge needs: unacknowledged outcomes, the cursor of the
-//! logs, and the lease. If the backend is unreachable, the kitchen keeps working. In poll mode, the backend calls the
+//! The replicated state holds everything that the next node in charge needs: unacknowledged outcomes, the log cursor,
+//! and the lease. If the backend is unreachable, the kitchen keeps working. In poll mode, the backend calls the
 //! kitchen's API instead (`http::backend`), with the same `request` and `answer`.
 
 pub mod answer;
@@ -44,13 +43,13 @@ pub struct Options {
     /// URLs of the backend's instances (`http://host:port`), which are tried in turn. Empty in poll mode, in which the
     /// backend calls the kitchen.
     pub urls: Vec<String>,
-    /// Token with which the kitchen authenticates to the backend.
+    /// Bearer token for authenticating to the backend.
     pub token: String,
     /// TLS settings for connections to the backend.
     pub dialer: Dialer,
-    /// Maximum time that the backend may keep a request for orders open, in milliseconds.
+    /// Long-poll timeout when requesting orders from the backend, in milliseconds.
     pub wait_ms: Millis,
-    /// Limits on the changes that the backend may make.
+    /// Restrictions on changes made by the backend.
     pub change_limits: ChangeLimits,
 }
 
@@ -61,16 +60,16 @@ impl std::fmt::Debug for Options {
     }
 }
 
-/// Minimum and maximum pause after a failed exchange, in milliseconds.
+/// Minimum and maximum backoff after a failed exchange, in milliseconds.
 const RETRY_MS_MIN: Millis = 100;
 const RETRY_MS_MAX: Millis = 5_000;
 
-/// Minimum interval between reports of the kitchen's state, and the interval between reports if the state does not
-/// change.
+/// Reporting intervals: at most one report per `REPORT_CHANGED`, and one per `REPORT_UNCHANGED` if the state is
+/// unchanged.
 const REPORT_CHANGED: Duration = Duration::from_secs(1);
 const REPORT_UNCHANGED: Duration = Duration::from_secs(30);
 
-/// Interval between deliveries of log lines.
+/// Interval between batches of log lines.
 const LOGS_EVERY: Duration = Duration::from_secs(2);
 
 /// Runs both loops until this future is dropped.
@@ -82,7 +81,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
     tokio::join!(pull(&shared, &client, options.wait_ms), push(&shared, &client));
 }
 
-/// Requests orders from the backend, which may keep each request open for up to `wait_ms` milliseconds.
+/// Long-polls the backend for orders, waiting up to `wait_ms` milliseconds per request.
 async fn pull(shared: &Arc<Shared>, client: &BackendClient, wait_ms: Millis) {
     let mut pause = Pause::default();
     loop {
@@ -137,7 +136,7 @@ struct Reports {
 }
 
 impl Reports {
-    /// Returns the state if it must be reported now.
+    /// Returns a report if one is due.
     fn due(&mut self, shared: &Shared) -> Option<Report> {
         if self.computed_at.is_some_and(|at| at.elapsed() < REPORT_CHANGED) {
             return None;
@@ -161,7 +160,7 @@ fn backend_audit_context() -> AuditContext {
     AuditContext { actor: "backend".to_owned(), role: Some(Role::Backend), ..AuditContext::default() }
 }
 
-/// Applies an answer if it belongs to this request. Any other answer is ignored, because its lease would end at the
+/// Applies a response if it matches `request`. Any other response is ignored, because its lease would expire at the
 /// wrong time.
 async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest, answer: ExchangeAnswer) {
     let change_limits = shared.options.backend.as_ref().map(|o| o.change_limits).unwrap_or_default();
@@ -173,8 +172,8 @@ async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest,
     }
 }
 
-/// Updates the status for the API and metrics, and logs when the backend stops responding or responds again. Returns
-/// true if another instance should be tried.
+/// Updates the status for the API and metrics, and logs when the backend becomes unavailable or recovers. Returns true
+/// if another instance should be tried.
 fn update_backend_status(
     shared: &Shared,
     client: &BackendClient,
@@ -213,7 +212,7 @@ impl Default for Pause {
 
 impl Pause {
     async fn wait(&mut self) {
-        // Kitchens that lost their connections to the backend at the same time must not all reconnect at the same time.
+        // Add jitter, so that kitchens do not all reconnect at once after a backend outage.
         let ms = rand::rng().random_range(self.next_ms / 2..=self.next_ms);
         self.next_ms = (self.next_ms * 2).min(RETRY_MS_MAX);
         sleep(Duration::from_millis(ms)).await;

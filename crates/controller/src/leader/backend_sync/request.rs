@@ -49,8 +49,8 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeReque
     }
 }
 
-/// Returns the ID of the series in which outcomes are numbered. It changes when the kitchen's state is created from
-/// scratch or restored from a backup.
+/// Returns the ID of the current series of outcome numbers. It changes when the kitchen's state is created from scratch
+/// or restored from a backup.
 fn series(kitchen: &Kitchen) -> Id {
     let name = format!("{:x}-{}", kitchen.meta().born_wall, kitchen.epoch().incarnation());
     name.parse().expect("hexadecimal digits, a dash and a number form a valid ID")

@@ -1,4 +1,4 @@
-//! Tests how a kitchen applies the backend's answers, and how it reports its own state.
+//! Tests how a kitchen applies the backend's responses, and how it reports its own state.
 
 use brigade_kitchen::rows::InMemory;
 use brigade_kitchen::{Command, Entry, Kitchen, OrderStatus};
@@ -55,7 +55,7 @@ fn plan_subtracts_margin_from_lease() {
 }
 
 #[test]
-fn plan_for_repeated_answer_is_empty() {
+fn plan_for_duplicate_response_is_empty() {
     let mut scene = Scene::new();
     let first = plan(&scene.kitchen, &answer(vec![assignment("o1", 1)]), 0);
     scene.follow(first);

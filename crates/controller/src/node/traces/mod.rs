@@ -6,7 +6,7 @@
 //! traces. Traces are sent as OTLP in JSON over HTTP. The OpenTelemetry SDK is not used, because its contexts, samplers
 //! and batches are meant for spans that are recorded while the work is in progress.
 //!
-//! Nothing important depends on traces. Traces that can't be delivered are counted and dropped.
+//! Delivery is best effort. Traces that can't be delivered are counted and dropped.
 
 mod otlp;
 mod spans;
@@ -44,7 +44,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// Returns the error in these options, if there is one.
+    /// Validates the options and returns the error, if any.
     pub fn fault(&self) -> Option<String> {
         let is_url = reqwest::Url::parse(&self.endpoint).is_ok_and(|url| ["http", "https"].contains(&url.scheme()));
         if !is_url {

@@ -45,7 +45,7 @@ fn digest(parts: &[&str], bytes: usize) -> String {
     digits
 }
 
-/// Returns the ID of an order's trace. With this ID, the trace can be found in the monitoring system.
+/// Returns an order's trace ID, for looking up the trace in the monitoring system.
 pub fn trace_id(kitchen: &str, order: &str) -> String {
     digest(&[kitchen, order], 16)
 }
@@ -139,8 +139,8 @@ impl Trace {
         std::iter::once(span).chain(attempts).collect()
     }
 
-    /// Returns a span that begins when the attempt was planned and ends when its end was recorded. If the device
-    /// reported when it started, a second span inside the first begins at that time.
+    /// Returns a span covering an attempt, from planning to its recorded end. If the device reported a start time, also
+    /// returns a child span that begins then.
     fn attempt(&self, parent: &str, pizza: &str, tried: &PastAttempt) -> Vec<Span> {
         let (job, number) = (tried.job.as_str(), tried.number.to_string());
         let good = tried.outcome.starts_with("SUCCEEDED");

@@ -2,11 +2,11 @@
 //! previous line.
 //!
 //! The entry that moves an order to the archive also writes the lines for its pizzas, so all replicas write the same bytes. The
-//! head of the chain is part of the replicated state. Lines are never changed. If the site limits their number, the oldest are
-//! deleted (`retention`).
+//! head of the chain is part of the replicated state. Lines are never changed. If `food_safety_records_max` is set, the oldest
+//! are deleted (see `retention`).
 //!
-//! `record` defines the content of a line, and `text` defines its format. docs/operate/food-safety.md explains both. SHA-256 is a
-//! pure function, so `apply` may use it.
+//! `record` defines the content of a line, and `text` defines its format. See docs/operate/food-safety.md. SHA-256 is a pure
+//! function, so `apply` may use it.
 
 mod record;
 pub mod text;
@@ -19,7 +19,7 @@ use crate::{Kitchen, Millis, is_zero};
 
 pub use record::{COLUMNS, FORMAT};
 
-/// Hash that the first record contains, because it has no predecessor.
+/// Placeholder for the previous hash in the first record.
 pub const GENESIS: &str = "0000000000000000000000000000000000000000000000000000000000000000";
 
 /// Head of the chain. Part of the replicated state.
@@ -27,11 +27,11 @@ pub const GENESIS: &str = "00000000000000000000000000000000000000000000000000000
 pub struct Chain {
     /// Name of the kitchen, as configured on the last node that took charge.
     pub kitchen: String,
-    /// Number of records written so far, which is also the number of the last record.
+    /// Total number of records written, which is also the latest sequence number.
     pub records: u64,
     /// Hash of the last record. Empty if there is none.
     pub last: String,
-    /// Number of the last deleted record. All records before it have been deleted, too.
+    /// Records up to and including this sequence number have been deleted.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub let_go: u64,
 }
@@ -46,7 +46,7 @@ impl Chain {
 /// A record in the archive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptRecord {
-    /// Wall-clock time of the entry that wrote it, in milliseconds since 1970. The API selects records by this time.
+    /// Wall-clock time when the record was written, in milliseconds since 1970. The API filters by this field.
     pub wall: u64,
     /// The line, without a line break. Its last two fields are the hash of the previous record and its own hash.
     pub line: String,
@@ -100,8 +100,7 @@ impl Kitchen {
     }
 }
 
-/// Converts a kitchen time to wall-clock time. `known` and `known_wall` are the kitchen time and the wall-clock time of a moment
-/// for which both are known.
+/// Converts a kitchen time to wall-clock time. `known` and `known_wall` give the same reference point on both clocks.
 fn wall_of(moment: Millis, known: Millis, known_wall: u64) -> u64 {
     known_wall.saturating_add(moment).saturating_sub(known)
 }

@@ -1,5 +1,5 @@
-//! The content of a record: the steps of a pizza with their devices, times and temperatures, its verdicts, and whether it was
-//! packed or discarded.
+//! Builds the food-safety record of a packed or discarded pizza. A record lists the device, times and temperature of each step,
+//! and all verdicts.
 //!
 //! The content comes from the archived order and from the incidents about the pizza. Times are wall-clock times. Each one is
 //! computed from the wall-clock time recorded at the end of the attempt, so a later outage of the kitchen does not shift it.
@@ -65,7 +65,7 @@ pub(super) struct RecordedPizza<'a> {
     pub(super) id: PizzaId,
     recipe: &'a RecipeId,
     recipe_version: u32,
-    /// Reason why it was discarded. None if it was packed.
+    /// Discard reason. None if the pizza was packed.
     reason: Option<Spoiled>,
     wall: u64,
     history: &'a [PastAttempt],
@@ -212,8 +212,8 @@ impl RecordedPizza<'_> {
     }
 }
 
-/// Returns the kitchen time and the wall-clock time of a moment for which both are known: the end of the attempt or, in records
-/// from earlier releases, the placement of the order.
+/// Returns a reference point as (kitchen time, wall-clock time). Uses the end of the attempt, falling back to the order's
+/// placement time for records from earlier releases.
 fn known(past: &PastAttempt, placed: (Millis, u64)) -> (Millis, u64) {
     if past.ended_wall == 0 { placed } else { (past.ended_at, past.ended_wall) }
 }
