@@ -31,8 +31,14 @@ impl Kitchen {
 
     /// Returns true if the oven may bake this recipe.
     pub(crate) fn may_bake(&self, oven: &Device, recipe: &Recipe) -> bool {
-        let within = |limit: Option<Millis>| limit.is_none_or(|limit| recipe.bake_ms <= limit);
-        !self.errs_on_the_safe_side() || (within(self.meta.bake_ms_max) && within(oven.longest_bake_ms()))
+        let fits_oven = oven.longest_bake_ms().is_none_or(|limit| recipe.bake_ms <= limit);
+        !self.errs_on_the_safe_side() || (fits_oven && self.above_ceiling(recipe).is_none())
+    }
+
+    /// Returns the name and value of a field that exceeds the ceiling. The window is limited too, because the oven stays hot until it ends.
+    fn above_ceiling(&self, recipe: &Recipe) -> Option<(&'static str, Millis)> {
+        let ceiling = self.meta.bake_ms_max?;
+        [("bake_ms", recipe.bake_ms), ("window_ms", recipe.window_ms)].into_iter().find(|(_, ms)| *ms > ceiling)
     }
 
     /// Rejects a recipe that no oven may bake. Until the first oven has announced itself, only the ceiling applies.
@@ -41,9 +47,9 @@ impl Kitchen {
             return Ok(());
         }
         let (id, bake_ms) = (&recipe.id, recipe.bake_ms);
-        if let Some(ceiling) = self.meta.bake_ms_max.filter(|ceiling| bake_ms > *ceiling) {
+        if let Some(((field, ms), ceiling)) = self.above_ceiling(recipe).zip(self.meta.bake_ms_max) {
             let what = format!(
-                "bake_ms of recipe {id} is {bake_ms}: the ceiling of this kitchen is {ceiling} ms (bake_ms_max in each node's configuration file)"
+                "{field} of recipe {id} is {ms}: the ceiling of this kitchen is {ceiling} ms (bake_ms_max in each node's configuration file)"
             );
             return Err(Refusal::Invalid { what });
         }

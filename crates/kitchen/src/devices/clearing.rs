@@ -75,6 +75,9 @@ impl Kitchen {
         if self.attempts.ids_of(gone).iter().any(|attempt| attempt.task.job == Job::Discard) {
             return;
         }
+        if self.devices.get(&place.device).is_some_and(|d| d.facts.can(Action::Bake)) {
+            self.request_removal(gone, &place);
+        }
         let Some(device) = self.devices.get(&place.device) else { return };
         if device.recovery == Recovery::Clearing && device.facts.kind != DeviceKind::Oven {
             return self.ask_to_clear(place);

@@ -73,6 +73,7 @@ fn check(device: &Device, directive: Directive) -> Result<(), Refusal> {
         Directive::Retire | Directive::Maintain if !idle && !gone => "it is at work: drain it first",
         Directive::Release if device.quarantine.is_none() => "it is not in quarantine",
         Directive::HeatOff if !device.facts.can(Action::Bake) => "only an oven has heat to switch off",
+        Directive::HeatOff if device.life == Life::Lost => "it can't be reached: switch it off by hand",
         Directive::Drain | Directive::Hold | Directive::Resume | Directive::Maintain
             if matches!(device.standing, Standing::Pending | Standing::Retired) =>
         {

@@ -135,8 +135,13 @@ impl Kitchen {
     /// never completed the action is expected to take at least the time that it declares.
     pub(crate) fn expected_ms(&self, device: &DeviceId, action: Action, ms: Millis) -> Millis {
         let usual = self.learned(device, action).map_or(ms, |l| l.overall.mean_ms(ms));
+        usual.max(self.provisional_ms(device, action))
+    }
+
+    /// Returns the time that a device declares for an action, or 0 once the device has completed that action.
+    pub(crate) fn provisional_ms(&self, device: &DeviceId, action: Action) -> Millis {
         let is_new = !self.learned.contains(&(Some(device.clone()), action));
-        if is_new && self.errs_on_the_safe_side() { usual.max(self.declared_ms(device, action).0) } else { usual }
+        if is_new && self.errs_on_the_safe_side() { self.declared_ms(device, action).0 } else { 0 }
     }
 }
 

@@ -120,14 +120,19 @@ impl Kitchen {
     }
 
     /// Handles a reboot after which the device reports STARTUP: its machine may still be executing tasks from the previous boot.
-    /// These tasks stay in doubt until the device is ready, or until enough time has passed. Their pizzas are remade.
+    /// These tasks stay in doubt until the device is ready. Their pizzas are remade.
     pub(super) fn device_starts_up(&mut self, id: &DeviceId) {
-        self.doubt_attempts(id, None);
-        self.remake_held_pizzas(id);
-        self.discard_baking_pizzas(id);
         if let Some(device) = self.devices.get_mut(id) {
             device.starts_up = true;
             device.recovery = Recovery::Clearing;
+        }
+        self.doubt_attempts(id, None);
+        self.remake_held_pizzas(id);
+        self.discard_baking_pizzas(id);
+        for pizza in self.attempts.ids_on(id).into_iter().map(|attempt| attempt.task.pizza) {
+            if self.pizzas.get(&pizza).is_some_and(|p| matches!(p.state, PizzaState::Loading | PizzaState::Unloading)) {
+                self.discard(pizza, Spoiled::Lost, true);
+            }
         }
         self.device_changed(id, "it rebooted, and its machine may still move");
     }

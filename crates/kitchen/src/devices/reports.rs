@@ -72,6 +72,7 @@ impl Kitchen {
             if rebooted {
                 self.device_starts_up(id);
             }
+            self.check_safety(id, report);
             return Ok(Reply::Done);
         }
         if rebooted || started_up {

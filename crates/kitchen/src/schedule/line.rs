@@ -27,6 +27,7 @@ impl Kitchen {
         let robot = |d: &'k Device| Robot {
             id: &d.id,
             unload: pace.of(self.learned(&d.id, Action::Unload).map_or(Pace::default(), |l| l.overall)),
+            declared_unload_ms: self.provisional_ms(&d.id, Action::Unload),
             pace,
             finish: self.learned(&d.id, Action::Finish),
             spans: Vec::new(),

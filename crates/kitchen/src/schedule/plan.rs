@@ -19,6 +19,8 @@ pub(super) type Span = (Millis, Millis);
 pub(super) struct Robot<'k> {
     pub id: &'k DeviceId,
     pub unload: Pace,
+    /// Unload time that the robot declares. 0 once its pace has been learned.
+    pub declared_unload_ms: Millis,
     pub finish: Option<&'k Learned>,
     pub pace: Pacing,
     /// Busy periods, sorted by start time.
@@ -129,7 +131,7 @@ impl<'k> Robot<'k> {
     }
 
     fn unload_ms(&self, recipe: &Recipe) -> Millis {
-        self.unload.mean_ms(recipe.transfer_ms)
+        self.unload.mean_ms(recipe.transfer_ms).max(self.declared_unload_ms)
     }
 
     /// Returns the earliest time, not before `from`, at which the robot has been free for `before` and stays free for `span`.

@@ -44,6 +44,8 @@ impl Kitchen {
         let is_unmeasured = self.pizzas.get(&task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
         let Some(attempt) = self.attempts.get_mut(&task.attempt) else { return };
         let mut times = attempt.times.filter(|_| !is_unmeasured).unwrap_or_default();
+        // For an unload, the safe assumption is the latest possible time instead of the earliest.
+        let floor = if task.attempt.task.job == Job::Unload && !ages.is_measured { now } else { floor };
         for (known, age_ms) in [(&mut times.began_at, ages.began_ms), (&mut times.ended_at, ages.ended_ms)] {
             let Some(age_ms) = age_ms.filter(|_| known.is_none()) else { continue };
             *known = Some(now.saturating_sub(age_ms).max(floor));
@@ -138,13 +140,16 @@ impl Kitchen {
 
     /// Discards pizzas that an oven reports as overdue, even if they are not late according to the kitchen's own times.
     pub(crate) fn discard_reported_overdue(&mut self, oven: &DeviceId, named: &[PizzaId]) {
-        let is_meant = |p: &Pizza| match p.state {
-            PizzaState::Baked | PizzaState::Unloading => named.is_empty() || named.contains(&p.id),
-            PizzaState::Baking => named.contains(&p.id),
-            _ => false,
+        let has_slot = |p: &Pizza| p.oven.as_ref().is_some_and(|slot| slot.device == *oven);
+        let burnt: Vec<PizzaId> = if named.is_empty() {
+            let is_waiting =
+                |p: &Pizza| matches!(p.state, PizzaState::Baked | PizzaState::Unloading) && p.left_oven_at.is_none();
+            self.active_pizzas().filter(|p| has_slot(p) && is_waiting(p)).map(|p| p.id).collect()
+        } else {
+            // The report may arrive after a robot has unloaded the pizza.
+            let was_baked_here = |p: &Pizza| has_slot(p) || p.history.iter().any(|past| past.device == *oven);
+            named.iter().copied().filter(|id| self.pizzas.get(id).is_some_and(was_baked_here)).collect()
         };
-        let is_inside = |p: &Pizza| p.left_oven_at.is_none() && p.oven.as_ref().is_some_and(|o| o.device == *oven);
-        let burnt: Vec<PizzaId> = self.active_pizzas().filter(|p| is_meant(p) && is_inside(p)).map(|p| p.id).collect();
         for pizza in burnt {
             self.discard(pizza, Spoiled::Burnt, true);
         }

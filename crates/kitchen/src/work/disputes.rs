@@ -6,11 +6,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::attempt::Attempt;
+use crate::attempt::{Attempt, Outcome};
 use crate::ids::{DeviceId, Lane, Millis, PizzaId};
 use crate::incident::Question;
 use crate::outbox::Op;
-use crate::pizza::{Pizza, PizzaState, Place, Spoiled};
+use crate::pizza::{Custody, Pizza, PizzaState, Place, Spoiled};
 use crate::report::{Content, Job};
 use crate::{Action, Kitchen, Life};
 
@@ -96,12 +96,44 @@ impl Kitchen {
     /// Switches off the heat of the slot if a discarded pizza is still in an oven. A person is asked to remove the pizza if no
     /// robot does.
     pub(crate) fn clear_oven_of(&mut self, pizza: &Pizza) {
+        if let Custody::Between(gripper, slot) = &pizza.custody {
+            self.dispute_if_undetected(pizza.id, &gripper.device, slot);
+        }
         let is_inside = matches!(pizza.state, PizzaState::Baking | PizzaState::Baked | PizzaState::Unloading)
             && pizza.left_oven_at.is_none();
-        let Some(slot) = pizza.oven.clone().filter(|_| is_inside && self.errs_on_the_safe_side()) else { return };
-        if self.holds(&slot, pizza.id) {
-            self.cut_heat(&slot);
-            self.raise_once(Question::RemoveFromOven { pizza: pizza.id, place: slot });
+        if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && self.holds(slot, pizza.id)) {
+            self.request_removal(pizza.id, slot);
+        }
+    }
+
+    /// Switches off the heat of a slot that holds a discarded pizza, and raises an incident. Does nothing if that incident is open.
+    pub(crate) fn request_removal(&mut self, pizza: PizzaId, slot: &Place) {
+        let question = Question::RemoveFromOven { pizza, place: slot.clone() };
+        if self.errs_on_the_safe_side() && self.incidents.open().all(|incident| incident.question != question) {
+            self.cut_heat(slot);
+            self.raise_incident(question, None);
+        }
+    }
+
+    /// Blocks the slot if a robot has loaded a pizza that is already discarded, and the oven does not detect it.
+    pub(super) fn check_discarded_load(&mut self, attempt: &Attempt, outcome: &Outcome) {
+        let pizza = attempt.id.task.pizza;
+        let was_loaded = attempt.id.task.job == Job::Load && matches!(outcome, Outcome::Succeeded(_));
+        if was_loaded && !self.pizzas.contains(&pizza) {
+            self.dispute_if_undetected(pizza, &attempt.device, &attempt.touches[1]);
+        }
+    }
+
+    fn dispute_if_undetected(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
+        if self.errs_on_the_safe_side() && self.lane(slot).is_some_and(|lane| lane.content.is_none()) {
+            self.dispute_slot(pizza, robot, slot, Claim::PutIn);
+        }
+    }
+
+    /// Discards the pizza in a slot whose oven rejected `heat.off`, so that a robot or a person takes it out.
+    pub(super) fn heat_off_rejected(&mut self, slot: &Place) {
+        if let Some(Content::Pizza(pizza)) = self.lane(slot).and_then(|lane| lane.content) {
+            self.discard(pizza, Spoiled::BakeFailed, true);
         }
     }
 

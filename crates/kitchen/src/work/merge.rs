@@ -4,6 +4,7 @@ use crate::Kitchen;
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::ids::{DeviceId, InstructionId};
 use crate::outbox::Op;
+use crate::pizza::Place;
 use crate::report::{AttemptId, CommandResult, Job, Report, TaskReport, TaskState};
 
 impl Kitchen {
@@ -136,8 +137,12 @@ impl Kitchen {
                 self.outbox.remove(&instruction);
                 self.quarantine(id, "its self-test was refused or failed");
             }
-            (Op::Hold | Op::Resume | Op::HeatOff(_), _) => {
+            (Op::Hold | Op::Resume, _) | (Op::HeatOff(_), CommandResult::Done) => {
                 self.outbox.remove(&instruction);
+            }
+            (Op::HeatOff(lane), _) => {
+                self.outbox.remove(&instruction);
+                self.heat_off_rejected(&Place { device: id.clone(), lane: *lane });
             }
             // The device confirms the cancellation but does not list the task. This means that it had refused the task and will
             // never start it.

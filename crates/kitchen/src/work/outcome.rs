@@ -83,6 +83,7 @@ impl Kitchen {
         if let Some(claim) = claim {
             self.settle_claim(&attempt, claim);
         }
+        self.check_discarded_load(&attempt, outcome);
         self.ask_about_discarded_on_counter(&attempt, outcome);
         self.ask_about_discarded_on_shelf(&attempt, outcome);
     }

@@ -34,8 +34,11 @@ impl Kitchen {
                 self.discard(id, Spoiled::Stale, true);
             }
             Outcome::Succeeded(_) => {
-                let stale_at =
-                    self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)).map(|r| self.meta.now + r.stale_ms);
+                let recipe = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe));
+                let stale_at = recipe.map(|recipe| attempt.ended_at(self.meta.now) + recipe.stale_ms);
+                if stale_at.is_some_and(|at| at <= self.meta.now) {
+                    return self.discard(id, Spoiled::Stale, true);
+                }
                 if let Some(pizza) = self.pizzas.get_mut(&id) {
                     pizza.stale_at = stale_at;
                 }
@@ -131,6 +134,9 @@ impl Kitchen {
             }
             (PizzaState::Loading, _) => self.abandon_load(id),
             (PizzaState::Baked, Outcome::Failed(code)) if code == "OVERDUE" => self.discard(id, Spoiled::Burnt, true),
+            (_, Outcome::Succeeded(_)) => {}
+            // The oven was silent, so the kitchen assumed that the bake had ended as planned. The pizza may be raw.
+            _ if pizza.burn_at.is_some() && self.errs_on_the_safe_side() => self.discard(id, Spoiled::BakeFailed, true),
             _ => {}
         }
     }

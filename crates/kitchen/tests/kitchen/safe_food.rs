@@ -13,21 +13,21 @@ use brigade_kitchen::{
 use crate::line::{Line, quick};
 
 /// Returns a kitchen with one pizza, which is in an oven.
-fn baking(before: u8, ovens: u8, after: u8) -> Line {
+pub fn baking(before: u8, ovens: u8, after: u8) -> Line {
     let mut line = Line::new(before, ovens, after, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
     line
 }
 
-fn discards(line: &Line) -> Vec<Spoiled> {
+pub fn discards(line: &Line) -> Vec<Spoiled> {
     let id = "o1".parse().expect("a valid ID");
     let ended = line.archived(&id).map(|archived| archived.order.discarded);
     let open = || line.kitchen().order(&id).map(|order| order.discarded.clone());
     ended.or_else(open).unwrap_or_default().iter().map(|d| d.reason).collect()
 }
 
-fn ends_ready(line: &mut Line) {
+pub fn ends_ready(line: &mut Line) {
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.assert_sound();
 }

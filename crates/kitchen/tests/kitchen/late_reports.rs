@@ -1,0 +1,164 @@
+//! Tests reports that arrive after the kitchen has moved on, and devices that can't confirm what happened.
+
+use brigade_kitchen::recipe::Gate;
+use brigade_kitchen::{
+    Action, Ages, Command, CommandResult, DeviceKind, Directive, Job, Mode, Op, PizzaState as S, Question, Recipe,
+    Refusal, Reply, Report, Spoiled, TaskState,
+};
+
+use crate::line::{Line, quick};
+use crate::safe_food::{baking, discards, ends_ready};
+
+/// Returns a kitchen with one pizza, for which this job has just started.
+fn running(job: Job) -> Line {
+    let mut line = Line::new(1, 1, 1, 0);
+    line.order("o1", &["plain"]);
+    line.until("the job runs", |l| l.kitchen().attempts().any(|a| a.id.task.job == job && a.started_at.is_some()));
+    line
+}
+
+/// Delivers a modified copy of a device's current report.
+fn report(line: &mut Line, id: &str, modify: impl FnOnce(&mut Report)) {
+    let device = id.parse().expect("a valid ID");
+    let model = line.devices.get_mut(&device).expect("the device exists");
+    model.last = None;
+    let mut report = model.report(&line.world);
+    modify(&mut report);
+    line.tenure(Command::RecordReport { device, report });
+}
+
+fn has_incident(line: &Line, is_wanted: impl Fn(&Question) -> bool) -> bool {
+    line.questions().iter().any(|incident| is_wanted(&incident.question))
+}
+
+#[test]
+fn unload_during_outage_counts_as_timely_only_if_measured() {
+    for (is_measured, expected) in [(true, vec![]), (false, vec![Spoiled::Burnt])] {
+        let mut line = running(Job::Unload);
+        line.outage(50_000);
+        let ages = Ages { began_ms: Some(50_000), ended_ms: Some(48_000), is_measured };
+        report(&mut line, "a1", |r| r.tasks[0].ages = Some(ages));
+        assert_eq!(discards(&line), expected, "measured: {is_measured}");
+    }
+}
+
+#[test]
+fn late_report_of_incomplete_bake_discards_pizza() {
+    for state in [S::Unloading, S::Finishing] {
+        for end in [TaskState::Failed, TaskState::Cancelled, TaskState::Expired] {
+            let mut line = baking(1, 1, 1);
+            line.device("oven1").faults.mute = u32::MAX;
+            line.until_state(state);
+            report(&mut line, "oven1", |r| r.tasks[0].state = end);
+            assert_eq!(discards(&line), [Spoiled::BakeFailed], "{end:?} while {state:?}");
+        }
+    }
+}
+
+#[test]
+fn overdue_report_after_unload_discards_pizza() {
+    let mut line = running(Job::Finish);
+    let pizza = line.pizza().id;
+    report(&mut line, "oven1", |r| (r.errors, r.overdue) = (vec!["OVERDUE".to_owned()], vec![pizza]));
+    assert_eq!(discards(&line), [Spoiled::Burnt]);
+}
+
+#[test]
+fn dough_that_went_stale_during_outage_is_discarded() {
+    let mut line = running(Job::Prep);
+    line.outage(70_000);
+    let ages = Ages { began_ms: Some(70_000), ended_ms: Some(66_000), is_measured: true };
+    report(&mut line, "b1", |r| r.tasks[0].ages = Some(ages));
+    assert_eq!(discards(&line), [Spoiled::Stale]);
+    ends_ready(&mut line);
+}
+
+#[test]
+fn undetected_pizza_blocks_slot_even_if_order_is_cancelled() {
+    // The load takes 2 s. The order is cancelled during the load, or just after it.
+    for cancel_after_ms in [0, 2_500] {
+        let mut line = running(Job::Load);
+        line.device("oven1").faults.blind = true;
+        line.pass(cancel_after_ms);
+        line.cancel("o1");
+        line.pass(10_000);
+        assert!(has_incident(&line, |q| matches!(q, Question::SlotDisputed { .. })), "{cancel_after_ms} ms");
+        assert_eq!(line.known("oven1").free_lane(), None);
+    }
+}
+
+#[test]
+fn heat_is_switched_off_if_cancellation_overtakes_start_of_bake() {
+    let mut line = running(Job::Load);
+    line.direct("a1", Directive::Hold);
+    line.outage(2_500);
+    line.cancel("o1");
+    line.pass(1_000);
+    assert!(has_incident(&line, |q| matches!(q, Question::RemoveFromOven { .. })));
+    assert!(line.device("oven1").tasks.values().all(|task| task.state.is_over()), "the oven is still baking");
+}
+
+#[test]
+fn pizza_is_removed_if_oven_rejects_heat_off() {
+    let mut line = baking(1, 1, 1);
+    line.direct("oven1", Directive::HeatOff);
+    let heat_off = line.kitchen().outbox().find(|i| i.op == Op::HeatOff(0)).expect("it is in the outbox").id;
+    report(&mut line, "oven1", |r| r.results.push((heat_off, CommandResult::RejectedUnsupported)));
+    assert!(has_incident(&line, |q| matches!(q, Question::RemoveFromOven { .. })));
+    ends_ready(&mut line);
+}
+
+#[test]
+fn heat_off_is_refused_for_lost_oven() {
+    let mut line = baking(1, 1, 1);
+    line.device("oven1").faults.cut = true;
+    line.pass(7_000);
+    assert!(matches!(line.direct("oven1", Directive::HeatOff), Reply::Refused(Refusal::DeviceState { .. })));
+}
+
+#[test]
+fn window_above_ceiling_is_refused() {
+    let mut line = Line::new(1, 1, 1, 0);
+    line.tenure(Command::LimitBakes { bake_ms_max: 300_000 });
+    let recipe = Recipe { window_ms: 300_001, ..quick("hot", Gate::None) };
+    let reply = line.request(Command::PutRecipe { recipe });
+    assert!(matches!(reply, Reply::Refused(Refusal::Invalid { what }) if what.contains("window_ms")));
+}
+
+#[test]
+fn slot_stays_blocked_while_rebooted_robot_may_be_moving() {
+    let mut line = running(Job::Load);
+    line.device("b1").mode = Mode::Startup;
+    line.reboot("b1", 100);
+    line.install("b2", DeviceKind::BeforeOven, 1);
+    line.install("oven2", DeviceKind::Oven, 1);
+    ends_ready(&mut line);
+    assert_eq!(line.known("oven1").free_lane(), None);
+    line.device("b1").mode = Mode::Automatic;
+    line.pass(1_000);
+    assert_eq!(line.known("oven1").free_lane(), Some(0));
+}
+
+#[test]
+fn emergency_stop_during_startup_holds_zone() {
+    let mut line = running(Job::Prep);
+    line.device("b1").mode = Mode::Startup;
+    line.reboot("b1", 100);
+    line.device("b1").estop = true;
+    line.pass(1_000);
+    assert!(has_incident(&line, |q| matches!(q, Question::EmergencyStop { .. })));
+}
+
+#[test]
+fn exit_of_new_robot_is_planned_with_its_declared_time() {
+    let mut line = Line::new(1, 1, 0, 0);
+    line.install_with("a1", DeviceKind::AfterOven, |facts| {
+        for action in facts.actions.iter_mut().filter(|a| a.action == Action::Unload) {
+            (action.typ_ms, action.max_ms) = (18_000, 30_000);
+        }
+    });
+    line.order("o1", &["plain"]);
+    line.until_state(S::Baking);
+    let exit = line.pizza().exit.clone().expect("an exit is reserved");
+    assert!(exit.until - exit.from >= 18_000, "{exit:?}");
+}
