@@ -1,5 +1,5 @@
-// Checks every second whether any replica controls the kitchen. If none is ready, robots and ovens finish their tasks and get no new ones.
-// People then have to act, so the page shows a red alarm.
+// Checks every second whether any replica controls the kitchen. If none is ready, or if no device can be reached, robots and ovens finish
+// their tasks and get no new ones. People then have to act, so the page shows a red alarm.
 
 import { isReady, link } from "./link.js";
 import { store } from "./store.js";
@@ -8,10 +8,13 @@ import { store } from "./store.js";
 const ALARM_MS = 3_000;
 const ASK_MS = 1_000;
 
-let lostAt = null;
+let lostAt = null, hasLeader = true;
 
 /** If no replica controls the kitchen, returns when this began, as a Date. Otherwise, and during an election, returns null. */
 export const uncontrolledSince = () => (lostAt !== null && Date.now() - lostAt >= ALARM_MS ? new Date(lostAt) : null);
+
+/** Returns true if the alarm is on because no replica is ready, and not because the devices are silent. */
+export const isLeaderless = () => uncontrolledSince() !== null && !hasLeader;
 
 /** Asks every replica once a second whether it is ready. Never returns. */
 export async function watch() {
@@ -20,7 +23,8 @@ export async function watch() {
     const known = members.length ? members : [[0, link.at]];
     const ready = await Promise.all(known.map(async ([node, at]) => [node, await isReady(node === store.cluster?.seen_by ? link.at : at)]));
     if (members.length) store.ready = new Map(ready);
-    if (ready.some(([, answer]) => answer)) lostAt = null;
+    hasLeader = ready.some(([, answer]) => answer);
+    if (hasLeader && !store.kitchen?.devices_silent) lostAt = null;
     else lostAt ??= Date.now();
     await new Promise(resolve => setTimeout(resolve, ASK_MS));
   }
@@ -29,7 +33,8 @@ export async function watch() {
 /** Returns the alarm's text: what people have to do, and the reason. */
 export function alarm(since) {
   const silent = [...store.ready.values()].filter(answer => answer === null).length, all = store.ready.size;
-  const why = silent ? `${silent} of ${all} control computers are not responding` : "the control computers can't reach each other";
+  const why = hasLeader ? "no device is responding, so check the brokers and the network"
+    : silent ? `${silent} of ${all} control computers are not responding` : "the control computers can't reach each other";
   const full = (store.devices ?? []).filter(d => d.kind === "oven" && d.lanes.some(l => l.content)).map(d => d.id);
   const ovens = full.length ? `Take the pizzas out of ${full.join(", ")} by hand.` : "Look into the ovens, and empty them by hand.";
   return `Nobody controls the kitchen. ${ovens} Stop robots at the machine. Since ${since.toLocaleTimeString()}: ${why}.`;

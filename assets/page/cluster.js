@@ -2,14 +2,14 @@
 
 import { may } from "./access.js";
 import { transfer } from "./actions.js";
-import { uncontrolledSince } from "./alarm.js";
+import { isLeaderless, uncontrolledSince } from "./alarm.js";
 import { h } from "./dom.js";
 import { isMember, link } from "./link.js";
 import { left, since, store } from "./store.js";
 import { amount, clock, plain, tone } from "./words.js";
 
 export function cluster() {
-  const c = store.cluster, charge = uncontrolledSince() ? null : store.kitchen?.in_charge;
+  const c = store.cluster, charge = isLeaderless() ? null : store.kitchen?.in_charge;
   if (!c) return [];
   return [
     h("p", {}, charge ? [h("b", {}, `Replica ${charge.node} is in charge`), ` (for ${clock(since(charge.since_ms, "kitchen"))})`, h("span.soft", {}, ` · epoch ${charge.epoch}`)]
@@ -55,7 +55,7 @@ function backend() {
 /** Returns the state of the page's own connection. */
 export function linked() {
   const for_ms = performance.now() - link.since, old = performance.now() - store.readAt;
-  if (uncontrolledSince()) return h("span.pill.bad", {}, `replica ${store.cluster?.seen_by ?? "…"} is cut off`);
+  if (uncontrolledSince()) return h("span.pill.bad", {}, isLeaderless() ? `replica ${store.cluster?.seen_by ?? "…"} is cut off` : "no contact with devices");
   if (link.state === "live" && old < 4_000) return h("span.pill.good", { title: link.at }, `live · replica ${store.cluster?.seen_by ?? "…"}`);
   return h("span.pill.bad", {}, `${plain(link.state)} · ${clock(Math.max(for_ms, old))}`);
 }

@@ -91,10 +91,14 @@ class Kitchen:
         """Kills (SIGKILL) the demo's child process whose command line contains these words."""
         os.kill(self.child(words)[0], signal.SIGKILL)
 
-    @contextlib.contextmanager
     def stopped(self, node):
         """Suspends a replica for the duration of a `with` block."""
-        pid, _ = self.child(f"node{node}.toml")
+        return self.suspended(f"node{node}.toml")
+
+    @contextlib.contextmanager
+    def suspended(self, words):
+        """Suspends the child process whose command line contains these words, for the duration of a `with` block."""
+        pid, _ = self.child(words)
         os.kill(pid, signal.SIGSTOP)
         try:
             yield
@@ -102,7 +106,7 @@ class Kitchen:
             os.kill(pid, signal.SIGCONT)
 
     def twin(self):
-        """Starts the same devices a second time, as if somebody had copied their configuration. The caller must stop the process."""
+        """Starts the same devices a second time, as if their configuration had been copied. The caller must stop the process."""
         _, command = self.child("brigade device")
         return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 

@@ -150,6 +150,18 @@ def check_alarm(browser, kitchen, folder):
     print(f"only one of three replicas was left: the page showed the alarm after {took_s:.1f} s")
 
 
+def check_silent_devices(browser, kitchen, folder):
+    """Suspends all devices, which looks like a broker outage to the replicas. The page must show the alarm."""
+    # The kitchen suspects the brokers for as long as the longest window on the menu.
+    recipe = {key: value for key, value in kitchen.get("/v1/recipes/margherita").items() if key not in ("id", "version")}
+    kitchen.put("/v1/recipes/long-window", recipe | {"window_ms": 60_000})
+    with kitchen.suspended("brigade device"):
+        took_s = browser.wait_for("the alarm", "/by hand.*no device is responding/.test(document.getElementById('fault').textContent)", limit_s=30)
+        browser.shoot(f"{folder}/silent-devices.png")
+    browser.wait_for("the alarm ends", "!document.body.classList.contains('lost')", limit_s=60)
+    print(f"all devices were silent: the page showed the alarm after {took_s:.1f} s")
+
+
 def check_suspended_replica(browser, kitchen):
     """Suspends the replica from which the page is reading. Its sockets stay open."""
     browser.run("brigade.link.moves = 0")
@@ -388,6 +400,7 @@ def main(program, folder):
         shoot_all_sizes(browser, folder, "after-failover")
         shoot_lower_half(browser, folder)
         check_alarm(browser, kitchen, folder)
+        check_silent_devices(browser, kitchen, folder)
         check_update_rate(browser, kitchen)
         check_bad_pizza(browser, kitchen)
         wall(browser, kitchen, folder)

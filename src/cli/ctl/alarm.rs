@@ -22,9 +22,14 @@ pub async fn raise(session: &Session) {
             devices = seen;
         }
     }
-    let has_colours = stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
+    print(&devices);
+}
+
+/// Prints the alarm to standard error, in red on a terminal.
+pub fn print(devices: &Value) {
+    let has_colours = stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     let (red, plain) = if has_colours { ("\x1b[1;31m", "\x1b[0m") } else { ("", "") };
-    eprintln!("{red}{}{plain}", lines(&devices).join("\n"));
+    eprintln!("{red}{}{plain}", lines(devices).join("\n"));
 }
 
 /// Returns the alarm text, which lists the ovens last reported as occupied (`/v1/devices`).

@@ -26,7 +26,7 @@ pub enum Failure {
     NoReason,
     /// No replica responded.
     #[error(
-        "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL"
+        "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL\nIf all replicas are down, empty the ovens by hand."
     )]
     Unreachable {
         /// One line for each URL.

@@ -3,10 +3,13 @@
 use serde_json::Value;
 
 use super::table::pairs;
-use super::{Failure, Out, Session, span, text};
+use super::{Failure, Out, Session, alarm, span, text};
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     let answer = session.client.get("/v1/kitchen").await?;
+    if answer["devices_silent"] == true {
+        alarm::print(&session.client.get("/v1/devices").await.unwrap_or_default());
+    }
     session.print(out, &answer, show)
 }
 

@@ -68,6 +68,8 @@ pub struct Memory {
     pub reports: BTreeMap<DeviceId, Report>,
     /// Boot ID and number of each device's current connection, to recognize will messages from older connections.
     pub connections: BTreeMap<DeviceId, (u64, u64)>,
+    /// Last time at which all devices were silent, which points to a broker outage (CLOCK_BOOTTIME).
+    pub all_silent_at: Millis,
     /// Zones on hold, as last published in this tenure.
     pub held_zones: BTreeSet<String>,
     /// Per-tenure counter for generating the IDs of messages that do not come from the log.

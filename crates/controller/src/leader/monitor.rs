@@ -2,7 +2,7 @@
 //! that another replica still hears from is not lost. In that case, the fault lies with this node.
 //!
 //! Silence is measured from the last heartbeat, the time when this node took charge, or the broker's SUBACK, whichever
-//! is latest. A node without a broker connection does not assess liveness.
+//! is latest. A node without a broker connection marks silent devices as suspect, but never as lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,12 +48,20 @@ pub struct MonitorInput {
 
 /// Returns the devices whose recorded `Life` is out of date, with their new values.
 pub fn judge(kitchen: &Kitchen, memory: &Memory, hearing: &MonitorInput) -> Vec<(DeviceId, Life)> {
-    let Some(subscribed_at) = hearing.subscribed_at else { return Vec::new() };
-    let listening_since = subscribed_at.max(hearing.in_charge_since);
-    let patience_ms = if fell_silent_at_same_time(kitchen, memory, hearing) { longest_window_ms(kitchen) } else { 0 };
+    let listening_since = hearing.subscribed_at.unwrap_or(0).max(hearing.in_charge_since);
+    let (lost_since, patience_ms) = match hearing.subscribed_at {
+        None => (0, Millis::MAX),
+        Some(_) if fell_silent_at_same_time(kitchen, memory, hearing) => (0, longest_window_ms(kitchen)),
+        // After a broker outage, devices reconnect one by one. Each gets the full timeout.
+        Some(_) => (memory.all_silent_at, 0),
+    };
     let belongs = |d: &&Device| !matches!(d.standing, Standing::Retired);
     let verdict = |d: &Device| {
-        let life = life_of(d, memory, hearing, listening_since, patience_ms);
+        let life_since = |since| life_of(d, memory, hearing, since, patience_ms);
+        let life = match life_since(listening_since) {
+            Life::Lost if life_since(lost_since) != Life::Lost => Life::Suspect,
+            life => life,
+        };
         let news = match (d.life, life) {
             (Life::Live, Life::Suspect | Life::Lost) | (Life::Suspect, Life::Live | Life::Lost) => true,
             (Life::Live, Life::Live | Life::Stuck) | (Life::Suspect, Life::Suspect | Life::Stuck) => false,
@@ -106,6 +114,9 @@ fn life_of(device: &Device, memory: &Memory, hearing: &MonitorInput, since: Mill
 /// Returns the devices that need a liveness update: those whose recorded `Life` is out of date, and those whose loss
 /// may not have been recorded yet.
 pub fn devices_to_judge(kitchen: &Kitchen, memory: &mut Memory, hearing: &MonitorInput) -> BTreeSet<DeviceId> {
+    if kitchen.are_devices_silent() && fell_silent_at_same_time(kitchen, memory, hearing) {
+        memory.all_silent_at = hearing.mono;
+    }
     let Memory { withheld, unsettled, .. } = &mut *memory;
     withheld.retain(|id| unsettled.contains(id) || kitchen.device(id).is_some_and(|d| d.life != Life::Live));
     let unsettled = memory.unsettled.iter().cloned();

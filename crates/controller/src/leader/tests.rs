@@ -350,7 +350,7 @@ fn suspected_broker_outage_extends_liveness_timeout() {
 fn liveness_timeout_starts_after_takeover_and_subscription() {
     let scene = Scene::new();
     let deaf = MonitorInput { mono: 90_000, in_charge_since: 500, ..MonitorInput::default() };
-    assert!(scene.judge(&deaf).is_empty());
+    assert_eq!(scene.judge(&deaf).into_iter().map(|(_, life)| life).collect::<Vec<_>>(), [Life::Suspect; 3]);
     assert!(scene.judge(&MonitorInput { subscribed_at: Some(88_000), ..deaf.clone() }).is_empty());
     assert!(scene.judge(&MonitorInput { subscribed_at: Some(600), in_charge_since: 88_000, ..deaf }).is_empty());
 }
@@ -474,4 +474,17 @@ fn unmeasured_task_ages_fall_back_to_upper_bound() {
     assert_eq!(ages_of(Some((80_000, 87_000))), Some(measured), "measured by the device's own clock");
     let at_most = Ages { began_ms: Some(1_000), ended_ms: Some(1_000), is_measured: false };
     assert_eq!(ages_of(None), Some(at_most), "since the last heartbeat before the task was reported");
+}
+
+#[test]
+fn devices_get_full_timeout_after_broker_outage() {
+    let mut scene = Scene::new();
+    for (device, life) in super::monitor::judge(&scene.kitchen, &scene.memory, &at(9_000)) {
+        scene.apply_in_tenure(Command::JudgeDevice { device, life, named: Default::default() });
+    }
+    assert!(scene.kitchen.are_devices_silent());
+    super::monitor::devices_to_judge(&scene.kitchen, &mut scene.memory, &at(9_000));
+    scene.hear(&robot(), 9_100);
+    let lost = |mono| scene.judge(&at(mono)).iter().filter(|(_, life)| *life == Life::Lost).count();
+    assert_eq!((lost(14_999), lost(15_000)), (0, 2));
 }

@@ -13,7 +13,7 @@ use crate::incident::Question;
 use crate::pizza::{Custody, Input, PizzaState, Spoiled};
 use crate::refusal::Refusal;
 use crate::report::Job;
-use crate::{Device, Kitchen};
+use crate::{Device, Kitchen, Standing};
 
 impl Kitchen {
     /// Records the monitor's assessment of a device's heartbeats.
@@ -223,6 +223,12 @@ impl Kitchen {
         for incident in blocked {
             self.close_incident(incident, "the device is gone", "", "");
         }
+    }
+
+    /// Returns true if devices are suspect and none is live. This usually means that all brokers are down.
+    pub fn are_devices_silent(&self) -> bool {
+        let any_is = |life| self.devices.values().any(|d| d.life == life && d.standing != Standing::Retired);
+        any_is(Life::Suspect) && !any_is(Life::Live)
     }
 
     pub fn device(&self, id: &DeviceId) -> Option<&Device> {

@@ -9,7 +9,7 @@ use super::screen::Screen;
 
 /// Returns the two header lines, or the alarm if no replica controls the kitchen.
 pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
-    if screen.seen.is_cut_off {
+    if screen.seen.is_cut_off || screen.seen.kitchen["devices_silent"] == true {
         let red = |line| Line::from(Span::styled(format!(" {line}"), screen.style(Tone::Bad)));
         return alarm::lines(&screen.seen.devices).map(red).into();
     }

@@ -27,6 +27,8 @@ pub struct KitchenView {
     pub capacity: CapacityView,
     /// Whether the kitchen is draining: it finishes its orders and accepts no new ones.
     pub draining: bool,
+    /// Whether all devices have stopped sending heartbeats. Check the brokers, and empty the ovens by hand.
+    pub devices_silent: bool,
     /// Zones that are on hold. An empty name stands for the whole kitchen.
     pub held_zones: Vec<String>,
     /// Controller node that is in charge of the devices.
@@ -193,6 +195,7 @@ impl KitchenView {
             kitchen: name.to_owned(),
             status: status.text(),
             state: word(&status.state),
+            devices_silent: kitchen.are_devices_silent(),
             capacity: CapacityView {
                 prep: up_of(status.prep),
                 bake: up_of(status.bake),
