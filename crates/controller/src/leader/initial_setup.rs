@@ -35,7 +35,7 @@ pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<Settings> {
         let _ = timeout(RULES_TIMEOUT, rules::raise_version_to(shared, wanted.since())).await;
     }
     let settings = wanted.under(shared.node.with_kitchen(Kitchen::rules));
-    let deferred = (is_bare && settings != *wanted).then(|| wanted.clone());
+    let deferred = (settings != *wanted).then(|| wanted.clone());
     if deferred.is_some() {
         warn!(
             "Some configured settings need rules version {}, which some replicas do not support yet. They take effect as soon as all replicas support it",
