@@ -16,7 +16,7 @@ pub(super) fn unfit(history: &History) -> BTreeMap<&str, (usize, &DeviceFact)> {
     unfit
 }
 
-/// Finds a READY order with an item for which only unfit pizzas were packed.
+/// Finds a READY order with an unfit pizza. The guest gets the latest remake of each item; earlier pizzas are spares.
 pub(super) fn nothing_unfit_is_served(history: &History) -> Result<(), Violation> {
     let unfit = unfit(history);
     // `orders_end_once` reports orders that end twice.
@@ -27,9 +27,12 @@ pub(super) fn nothing_unfit_is_served(history: &History) -> Result<(), Violation
     for (line, fact) in history.devices().filter(|(_, fact)| fact.event == "packed") {
         let (Some(item), Some(pizza)) = (fact.item(), fact.pizza.as_deref()) else { continue };
         let verdict = unfit.get(pizza).map(|(at, bad)| (pizza, line, *at, *bad));
-        last.entry(item).and_modify(|known: &mut Option<_>| *known = known.and(verdict)).or_insert(verdict);
+        let generation = pizza.rsplit('.').next().and_then(|number| number.parse::<u32>().ok());
+        if last.get(&item).is_none_or(|(known, _)| generation >= *known) {
+            last.insert(item, (generation, verdict));
+        }
     }
-    for ((number, _), verdict) in last {
+    for ((number, _), (_, verdict)) in last {
         if let (Some((id, seen)), Some((pizza, packed, at, bad))) = (ready.get(&number), verdict) {
             let why = format!("order {id} is READY with pizza {pizza}, which {} recorded as {}", bad.device, bad.event);
             return Err(Violation::new(why, [packed.min(at), packed.max(at), *seen]));
@@ -69,5 +72,11 @@ mod tests {
         assert_eq!(nothing_unfit_is_served(&thrown), Ok(()));
         let again = [("robot3", "packed", "5.0.0"), ("camera3", "rejected", "5.0.0"), ("robot3", "packed", "5.0.1")];
         assert_eq!(nothing_unfit_is_served(&story(&again, "READY")), Ok(()));
+    }
+
+    #[test]
+    fn good_spare_does_not_hide_burnt_remake() {
+        let facts = [("oven1", "burnt", "5.0.1"), ("robot4", "packed", "5.0.1"), ("robot3", "packed", "5.0.0")];
+        assert!(nothing_unfit_is_served(&story(&facts, "READY")).is_err());
     }
 }
