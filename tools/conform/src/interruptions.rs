@@ -151,6 +151,8 @@ impl Bench {
                 let holds = |seen: &super::seen::Seen| (!seen.state.as_ref()?.holds.is_empty()).then_some(());
                 self.wait_for("the pizza in the gripper", self.limit_ms(), holds).await
             }
+            // Rule 1.4 can only be checked if the robot is moving when its adapter restarts.
+            brigade_protocol::Action::Discard => self.run_task(&task).await.map(drop),
             _ => Ok(()),
         }
     }
