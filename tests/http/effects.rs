@@ -103,3 +103,17 @@ async fn backend_exchange_is_refused_if_polling_is_disabled() {
         assert_eq!(refused["status"], StatusCode::FORBIDDEN.as_u16());
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn exchange_rejects_impossible_versions_and_acknowledgements() {
+    let kitchen = Kitchen::with_access(1, closed()).await;
+    let stop = CancellationToken::new();
+    let polled = Some(ChangeLimits { margin_ms: 0, accept_configuration: true });
+    let router = Api::router(Sources { access: closed(), polled, ..sources(&kitchen.members[&1].node, &stop) });
+    for field in ["/acknowledged", "/configuration/version"] {
+        let mut sent = exchange(Role::Admin);
+        *sent.pointer_mut(field).expect("the field exists") = json!(1_000_000);
+        let refused = call_as(&router, ADMIN, "PUT", "/v1/backend/exchange", Some(sent)).await;
+        assert!(refused["detail"].as_str().is_some_and(|text| text.contains("is 1000000")), "{field}: {refused}");
+    }
+}
