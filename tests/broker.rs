@@ -1,13 +1,14 @@
 //! Tests the MQTT broker behaviour that Brigade relies on. Most tests run against both the embedded broker and a real mosquitto.
 
-mod broker_v311;
+#[path = "support/mqtt_v311.rs"]
+mod mqtt_v311;
 
 use std::time::Duration;
 
 use brigade::loopback::Claim;
 use brigade::mqtt::testing::AnyBroker;
 use brigade::mqtt::{Acks, Client, Error, Event, Message, Options, Publication, Qos, Session};
-use broker_v311::V311;
+use mqtt_v311::V311;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -5,7 +5,13 @@
 //! record the accepted orders, the backend's history shows the assignments, and the devices' own records show where each pizza was packed.
 
 mod fleet;
+mod killed;
+#[allow(dead_code, reason = "shared with the tests of the backend")]
+#[path = "../support/fake_kitchen.rs"]
+mod kitchen;
 mod link;
+#[path = "../support/patience.rs"]
+mod patience;
 mod verdict;
 
 use std::time::Duration;

@@ -3,7 +3,7 @@
 mod cancelling;
 mod contract;
 mod exchanging;
-mod killed;
+#[path = "../../../../tests/support/fake_kitchen.rs"]
 mod kitchen;
 mod leases;
 mod operating;

@@ -10,7 +10,7 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use super::kitchen::FakeKitchen;
-use super::support::wait_for;
+use super::patience::wait_for;
 use brigade_net::tls::Dialer;
 
 /// A backend process and its URL. Dropping this kills the process.
@@ -23,17 +23,15 @@ impl Drop for Process {
     }
 }
 
-fn start(database: &str) -> Option<Process> {
-    // The variable is not set if the tests are built without the program.
-    let program = option_env!("CARGO_BIN_EXE_brigade")?;
-    let mut command = Command::new(program);
+fn start(database: &str) -> Process {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_brigade"));
     command.args(["backend", "--listen", "127.0.0.1:0", "--database", database]);
     command.env("BRIGADE_BACKEND_OPERATOR_TOKEN", "op").env("RUST_LOG", "error").stdout(Stdio::piped());
     let mut child = command.spawn().expect("the program can be started");
     let mut line = String::new();
     BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let url = line.trim().strip_prefix("listens at ").expect("the first line contains the address").to_owned();
-    Some(Process(child, url))
+    Process(child, url)
 }
 
 /// Places orders until the backend stops responding. Returns the acknowledged ones.
@@ -70,7 +68,7 @@ async fn exchange(url: &str, token: &str, kitchen: &mut FakeKitchen) {
 async fn no_acknowledged_orders_are_lost_if_backend_is_killed() {
     let dir = tempfile::tempdir().unwrap();
     let database = format!("sqlite://{}", dir.path().join("brigade.db").display());
-    let Some(first) = start(&database) else { return };
+    let first = start(&database);
     let http = Dialer::plain().http().build().expect("the client can be built");
     let registered = http.put(format!("{}/v1/kitchens/k1", first.1)).bearer_auth("op").json(&json!({})).send().await;
     let registered: Value = registered.unwrap().json().await.unwrap();
@@ -80,19 +78,19 @@ async fn no_acknowledged_orders_are_lost_if_backend_is_killed() {
     kitchen.report.limit_milli_per_hour = Some(100_000_000);
     let (mut acknowledged, mut process) = (BTreeSet::new(), Some(first));
     for round in 0..5 {
-        let mut running = process.take().or_else(|| start(&database)).unwrap();
+        let mut running = process.take().unwrap_or_else(|| start(&database));
         exchange(&running.1, &token, &mut kitchen).await;
         let count = Arc::new(AtomicUsize::new(0));
         let client = |n| tokio::spawn(place(running.1.clone(), round, n, count.clone()));
         let clients: Vec<_> = (0..8).map(client).collect();
-        wait_for("enough orders", || async { count.load(Relaxed) > 40 + 13 * round }).await;
+        wait_for("enough orders", || (count.load(Relaxed) > 40 + 13 * round).then_some(()));
         running.0.kill().unwrap();
         for client in clients {
             acknowledged.extend(client.await.unwrap());
         }
     }
     assert!(acknowledged.len() > 100, "only {} orders were acknowledged: too few for this test", acknowledged.len());
-    let last = start(&database).unwrap();
+    let last = start(&database);
     for order in &acknowledged {
         let found = http.get(format!("{}/v1/orders/{order}", last.1)).bearer_auth("op").send().await.unwrap();
         assert_eq!(found.status(), StatusCode::OK, "{order} was lost");
