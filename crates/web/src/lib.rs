@@ -12,7 +12,7 @@ pub mod telemetry;
 mod wall;
 
 pub use describe::{Conventions, Header, Shape, complete, stream_message};
-pub use extract::{Fault, last_event_id, page_limit, parse_json};
+pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};
 pub use problem::{Document, ProblemKind, TYPE_PREFIX};
 pub use serve::{Limits, Peer, serve, serve_with};
 pub use stream::{IDLE, event_stream};

@@ -4,7 +4,6 @@
 //! calling every route in the OpenAPI document without a token.
 
 use axum::extract::{FromRef, FromRequestParts};
-use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 
 use crate::Backend;
@@ -30,8 +29,7 @@ where
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        let token = parts.headers.get(AUTHORIZATION).and_then(|v| v.to_str().ok());
-        let token = token.and_then(|v| v.strip_prefix("Bearer ")).map(str::trim);
+        let token = brigade_web::bearer(&parts.headers);
         let token = token.ok_or_else(|| Problem::unauthenticated("send the header authorization: Bearer TOKEN"))?;
         let holder = Backend::from_ref(state).store().holder(token).await?;
         holder

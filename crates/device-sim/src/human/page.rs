@@ -21,7 +21,7 @@ use super::view::{Identity, View};
 use brigade_net::clock;
 use brigade_net::secret;
 use brigade_protocol::{Attempt, Id, Verdict};
-use brigade_web::{parse_json, problems};
+use brigade_web::{bearer, parse_json, problems};
 
 /// Long-poll timeout. Must be shorter than `AWAY_MS`.
 const WAIT_MAX: Duration = Duration::from_secs(3);
@@ -236,8 +236,7 @@ fn is_allowed_host(host: &str, names: &[String]) -> bool {
 
 /// Rejects requests without the token, if one is set.
 async fn with_token(State(tablet): State<Tablet>, request: Request, next: Next) -> Response {
-    let shown = request.headers().get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    let shown = shown.and_then(|value| value.strip_prefix("Bearer ")).map(|token| PageAccess::digest(token.trim()));
+    let shown = bearer(request.headers()).map(PageAccess::digest);
     let is_good = |kept: &String| shown.is_some_and(|shown| secret::is_same(&shown, kept));
     if tablet.doors.token.as_ref().is_none_or(is_good) {
         return next.run(request).await;

@@ -21,7 +21,7 @@ use axum::response::{IntoResponse, Response};
 
 use brigade_kitchen::{Role, TokenHash, TokenId};
 use brigade_net::clock::{boottime_ms, wall_ms};
-use brigade_web::Peer;
+use brigade_web::{Peer, bearer};
 
 use super::Api;
 use super::forward;
@@ -164,14 +164,6 @@ fn forbidden(request: &Request, caller: &Caller) -> Problem {
         wanted.unwrap_or_default()
     );
     Problem::new(Kind::Forbidden, detail).with("role", role)
-}
-
-/// Returns the token from `Authorization: Bearer TOKEN`. None if the header is missing or occurs more than once.
-fn bearer(headers: &HeaderMap) -> Option<&str> {
-    let mut values = headers.get_all(AUTHORIZATION).iter();
-    let (value, None) = (values.next()?, values.next()) else { return None };
-    let (scheme, token) = value.to_str().ok()?.split_once(' ')?;
-    Some(token.trim()).filter(|token| scheme.eq_ignore_ascii_case("bearer") && !token.is_empty())
 }
 
 impl Api {
