@@ -3,6 +3,7 @@
 use brigade_protocol::{Id, Millis};
 
 use super::Backend;
+use super::directory::Directory;
 use super::explain::{Explanation, Other};
 use super::new_order::NewOrder;
 use super::order::{Input, Standing, Verdict, Why};
@@ -102,31 +103,27 @@ impl Backend {
         is_new: bool,
     ) -> Result<Choice, PlaceError> {
         let mut directory = self.directory();
-        if let Some(recipe) = body.items.iter().find(|recipe| !directory.knows(recipe)) {
-            return Err(PlaceError::UnknownRecipe(recipe.clone()));
-        }
         // An order that has already been accepted is made even if it will be late.
         let late_ms_max = is_new.then_some(self.options().late_ms_max);
         let wanted = Wanted { items: &body.items, promise_ms, late_ms_max, returned_by };
-        let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
-        let choice = choose_kitchen(&wanted, &candidates).map_err(|no| match no {
-            NoKitchen::Now(why) => PlaceError::NoKitchen(why),
-            NoKitchen::TooLate { earliest_ms } => PlaceError::TooLate { earliest_ms },
-        })?;
+        let choice = self.best_kitchen(&directory, body, &wanted)?;
         directory.assigned(&choice.kitchen, body.items.len() as u64);
         Ok(choice)
     }
 
     /// Estimates when and where an order would be ready. Stores nothing.
     pub fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
-        let directory = self.directory();
+        let (items, promise_ms) = (&body.items, body.promise_ms);
+        let wanted = Wanted { items, promise_ms, late_ms_max: None, returned_by: None };
+        self.best_kitchen(&self.directory(), body, &wanted)
+    }
+
+    fn best_kitchen(&self, directory: &Directory, body: &NewOrder, wanted: &Wanted) -> Result<Choice, PlaceError> {
         if let Some(recipe) = body.items.iter().find(|recipe| !directory.knows(recipe)) {
             return Err(PlaceError::UnknownRecipe(recipe.clone()));
         }
-        let (items, promise_ms) = (&body.items, body.promise_ms);
-        let wanted = Wanted { items, promise_ms, late_ms_max: None, returned_by: None };
         let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
-        choose_kitchen(&wanted, &candidates).map_err(|no| match no {
+        choose_kitchen(wanted, &candidates).map_err(|no| match no {
             NoKitchen::Now(why) => PlaceError::NoKitchen(why),
             NoKitchen::TooLate { earliest_ms } => PlaceError::TooLate { earliest_ms },
         })

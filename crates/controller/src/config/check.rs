@@ -216,50 +216,44 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
 
 /// Returns notes on valid settings that should be reviewed before a site goes live.
 pub(super) fn notes(config: &Config) -> Vec<String> {
-    let mut notes = Vec::new();
-    let mut note = |applies: bool, text: String| {
-        if applies {
-            notes.push(text);
-        }
-    };
-    let nodes = config.nodes.len();
-    note(nodes == 1, "1 node: if it fails, the kitchen stops. Three nodes survive the loss of one".to_owned());
-    let two = "2 nodes: if either fails, the kitchen stops until it is back. Everything that was accepted is on both disks. Add a third node, \
-               which may be a witness, to survive the loss of one";
-    note(nodes == 2, two.to_owned());
-    let able = config.nodes.iter().filter(|n| !n.witness).count();
-    note(able == 1 && nodes > 1, "only 1 node is not a witness: if it fails, no other node can take charge".to_owned());
-    note(
-        nodes > 3 && nodes.is_multiple_of(2),
-        format!("{nodes} nodes survive only as many losses as {} nodes", nodes - 1),
-    );
-    for text in unsafe_notes(config) {
-        note(true, text);
+    let (nodes, speed) = (config.nodes.len(), config.menu.speed);
+    let mut notes = Vec::from_iter(match nodes {
+        1 => Some("1 node: if it fails, the kitchen stops. Three nodes survive the loss of one".to_owned()),
+        2 => Some(
+            "2 nodes: if either fails, the kitchen stops until it is back. Everything that was accepted is on both disks. Add a third node, \
+             which may be a witness, to survive the loss of one"
+                .to_owned(),
+        ),
+        4.. if nodes.is_multiple_of(2) => Some(format!("{nodes} nodes survive only as many losses as {} nodes", nodes - 1)),
+        _ => None,
+    });
+    if nodes > 1 && config.nodes.iter().filter(|n| !n.witness).count() == 1 {
+        notes.push("only 1 node is not a witness: if it fails, no other node can take charge".to_owned());
     }
-    let broker = config.embedded_broker.filter(|a| !a.ip().is_loopback() && config.tls.is_none());
-    note(
-        broker.is_some(),
-        "embedded_broker has no TLS: devices send it their keys unencrypted. Set tls.dir to encrypt them".to_owned(),
-    );
-    let local = config.brokers.iter().find(|url| url.contains("//127.") || url.contains("//localhost"));
-    let remote = config.nodes.iter().any(|n| !n.peer.starts_with("127."));
-    if let Some(url) = local.filter(|_| remote) {
-        note(true, format!("devices also receive the broker address {url}: use an address that they can reach"));
-    }
-    note(
-        !config.data_dir.is_absolute(),
-        "data_dir is a relative path: its location depends on where the program is started. Use an absolute path"
-            .to_owned(),
-    );
-    if let Some(rules) = config.rules_max {
-        note(
-            true,
-            format!(
-                "rules_max limits the kitchen to rules version {rules}: remove it once you are satisfied with the upgrade"
-            ),
+    notes.extend(unsafe_notes(config));
+    if config.tls.is_none() && config.embedded_broker.is_some_and(|address| !address.ip().is_loopback()) {
+        notes.push(
+            "embedded_broker has no TLS: devices send it their keys unencrypted. Set tls.dir to encrypt them"
+                .to_owned(),
         );
     }
-    let speed = config.menu.speed;
-    note(speed != 1, format!("menu.speed is {speed}: use this only for demos and tests, never with real food"));
+    let local = config.brokers.iter().find(|url| url.contains("//127.") || url.contains("//localhost"));
+    if let Some(url) = local.filter(|_| config.nodes.iter().any(|n| !n.peer.starts_with("127."))) {
+        notes.push(format!("devices also receive the broker address {url}: use an address that they can reach"));
+    }
+    if !config.data_dir.is_absolute() {
+        notes.push(
+            "data_dir is a relative path: its location depends on where the program is started. Use an absolute path"
+                .to_owned(),
+        );
+    }
+    if let Some(rules) = config.rules_max {
+        notes.push(format!(
+            "rules_max limits the kitchen to rules version {rules}: remove it once you are satisfied with the upgrade"
+        ));
+    }
+    if speed != 1 {
+        notes.push(format!("menu.speed is {speed}: use this only for demos and tests, never with real food"));
+    }
     notes
 }

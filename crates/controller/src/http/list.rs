@@ -6,7 +6,7 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 use utoipa::{IntoParams, ToSchema};
 
-use brigade_kitchen::order::archive_number_key;
+use brigade_kitchen::order::{archive_number_key, number_of};
 use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, OrderId};
 use brigade_replica::ArchiveRow;
 use brigade_web::page_limit;
@@ -198,9 +198,4 @@ impl Found {
         }
         Ok(())
     }
-}
-
-fn number_of(key: &[u8]) -> Option<u64> {
-    let number = key.strip_prefix(b"n/")?;
-    Some(u64::from_be_bytes(number.try_into().ok()?))
 }
