@@ -94,7 +94,7 @@ bench-archive: deps ## Measure the restart and replacement of a replica with 1,0
 
 ## Packages
 release-build: deps ## Build the optimized programs
-	$(CARGO) build --release --locked --package brigade --package brigade-conform
+	$(CARGO) build --release --locked --package brigade --package brigade-conform --package brigade-check-history
 
 image: release-build ## Build the container image brigade:latest
 	scripts/image brigade:latest
