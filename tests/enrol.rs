@@ -408,7 +408,7 @@ fn enrolling_again_preserves_keys_and_edited_files() {
     std::fs::remove_dir_all(site.path("mosquitto/devices/oven1")).expect("the directory exists");
     let refused: [(&[&str], &str); 5] = [
         (&["oven1", "--kind", "oven"], "create a new key with --rotate"),
-        (&["a:b", "--kind", "oven"], "no colon"),
+        (&["a:b", "--kind", "oven"], "does not allow colons"),
         (&["ctl", "--kind", "oven"], "reserved for the protocol"),
         (&["controller", "--kind", "oven"], "the controllers' user"),
         (&["robot9"], "--kind"),

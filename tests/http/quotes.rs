@@ -28,7 +28,7 @@ async fn waiting_pizza_has_explanation() {
     let pizza = order["pizzas"][0]["id"].as_str().expect("the pizza has an ID").to_owned();
     let why = kitchen.get(&format!("/v1/pizzas/{pizza}/explanation")).await.expect(StatusCode::OK);
     assert_eq!(why["items"][0]["reason"], "queued");
-    assert!(why["items"][0]["text"].as_str().is_some_and(|text| text.contains("next to be begun")), "{why}");
+    assert!(why["items"][0]["text"].as_str().is_some_and(|text| text.contains("will be started next")), "{why}");
     kitchen.get("/v1/pizzas/1.2.3/explanation").await.problem(404, "unknown-pizza");
     kitchen.get("/v1/devices/robot9/explanation").await.problem(404, "unknown-device");
 }

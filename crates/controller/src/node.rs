@@ -193,18 +193,18 @@ pub fn start_broker(options: BrokerOptions, key: &str) -> Result<Broker> {
     Ok(Broker::start(options)?)
 }
 
-async fn bind(address: SocketAddr, whom: &str, key: &str) -> Result<TcpListener> {
-    TcpListener::bind(address).await.map_err(|error| unbound(address, whom, key, &error))
+async fn bind(address: SocketAddr, clients: &str, key: &str) -> Result<TcpListener> {
+    TcpListener::bind(address).await.map_err(|error| unbound(address, clients, key, &error))
 }
 
-fn unbound(address: SocketAddr, whom: &str, key: &str, error: &std::io::Error) -> anyhow::Error {
+fn unbound(address: SocketAddr, clients: &str, key: &str, error: &std::io::Error) -> anyhow::Error {
     let hint = match error.kind() {
         std::io::ErrorKind::AddrInUse => format!("stop the process that listens there, or change {key}"),
         std::io::ErrorKind::AddrNotAvailable => format!("{key} must be an address of this machine"),
         std::io::ErrorKind::PermissionDenied => format!("use a port above 1023 in {key}"),
         _ => format!("correct {key}"),
     };
-    anyhow!("can't listen for {whom} on {address}: {error}; {hint}")
+    anyhow!("can't listen for {clients} on {address}: {error}; {hint}")
 }
 
 async fn serve_peers(

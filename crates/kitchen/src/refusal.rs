@@ -1,5 +1,7 @@
 //! Reasons why the kitchen refuses a request. A refusal is a normal reply, not an internal error. The refused request changes
 //! nothing, and the text of the refusal says what to do next.
+//!
+//! The audit log stores these texts in the replicated state, so rewording one requires a new rules version.
 
 use serde::{Deserialize, Serialize};
 

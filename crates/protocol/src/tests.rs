@@ -110,7 +110,7 @@ fn to_report_omits_tasks_with_foreign_ids() {
     else {
         panic!("the example state-robot is missing")
     };
-    state.tasks[1].attempt.id = "somebody-elses".parse().unwrap();
+    state.tasks[1].attempt.id = "someone-elses".parse().unwrap();
     state.tasks[0].detail = "x".repeat(1_000);
     state.holds.push(Hold { lane: 1, pizza: Some("not-ours".parse().unwrap()) });
     let reported = state.to_report();

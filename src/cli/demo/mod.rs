@@ -57,7 +57,7 @@ pub struct Args {
     broker: Option<String>,
     /// Exit when no orders are open
     ///
-    /// The exit code is 1 if an order is lost, or if a pizza burns or is made twice.
+    /// The exit code is 1 if an order is lost or a pizza is made twice. With a single kitchen, a burnt pizza also counts.
     #[arg(long)]
     exit: bool,
     /// Print the result as JSON on the last line of standard output

@@ -31,7 +31,7 @@ pub struct ExchangeQuery {
     tag = "kitchens",
     params(("id" = protocol::Id, Path, description = "Kitchen ID."), ExchangeQuery),
     request_body = ExchangeRequest,
-    responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. docs/orders/backend.md describes it.")),
+    responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. See docs/orders/backend.md.")),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
 pub async fn exchange(

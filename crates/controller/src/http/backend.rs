@@ -59,7 +59,7 @@ pub struct Wait {
     operation_id = "tell_backend",
     tag = "backend",
     params(Wait),
-    responses((status = 200, body = ExchangeRequest, description = "The kitchen's report. docs/orders/backend.md describes it.")),
+    responses((status = 200, body = ExchangeRequest, description = "The kitchen's report. See docs/orders/backend.md.")),
     extensions(("x-problems" = json!([
         Kind::NotPolled, Kind::TooLarge, Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping,
     ]))),

@@ -127,11 +127,11 @@ fn headers() -> Vec<Header> {
                 number.clone(),
             ),
         ),
-        ("brigade-node", |_, _| true, always("Node number of the replica that served the request.", number)),
+        ("brigade-node", |_, _| true, always("Node ID of the replica that served the request.", number)),
         (
             "brigade-leader",
             |_, _| true,
-            always("Node number of the leader, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
+            always("Node ID of the leader, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
         ),
         (
             "brigade-staleness-ms",

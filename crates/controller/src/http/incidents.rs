@@ -51,7 +51,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     path = "/v1/incidents/{id}/decision",
     operation_id = "decide_incident",
     tag = "people",
-    params(("id" = u64, Path, description = "Incident number.")),
+    params(("id" = u64, Path, description = "Incident ID.")),
     request_body = DecisionBody,
     responses((status = 200, body = IncidentView)),
     extensions(("x-problems" = json!([Kind::UnknownIncident, Kind::UnknownDevice]))),

@@ -172,8 +172,8 @@ fn describe_act(act: &Act) -> (&'static str, String, String) {
     let cluster = || "cluster".to_owned();
     match act {
         Act::Transfer { to } => {
-            let whom = to.map_or("to whoever has stored most".to_owned(), |to| format!("to node {to}"));
-            ("transfer_leadership", cluster(), whom)
+            let detail = to.map_or("to whoever has stored most".to_owned(), |to| format!("to node {to}"));
+            ("transfer_leadership", cluster(), detail)
         }
         Act::Join { node, peer } => ("join_cluster", cluster(), format!("node {node} at {peer}")),
         Act::Leave { node } => ("leave_cluster", cluster(), format!("node {node}")),

@@ -60,13 +60,28 @@ pub enum Question {
 }
 
 impl Question {
+    /// Returns the text for events and audit records. Replicas must store identical bytes, so older rules keep their wording.
+    pub(crate) fn recorded_text(&self, rules: crate::Rules) -> String {
+        match self {
+            _ if rules >= crate::Rules::SAFE_FOOD => self.text(),
+            Self::ClearLane { place } => format!("Something lies on {place}. Take it away, then decide: lane_clear"),
+            Self::TwinDevices { device } => format!(
+                "Two devices answer to the id {device}. Switch one off, restart the other one, then decide: resolved"
+            ),
+            Self::RemoveFromCounter { pizza } => format!(
+                "Pizza {pizza} is not for the customer. If it lies on the counter, bin it; then decide: resolved"
+            ),
+            _ => self.text(),
+        }
+    }
+
     /// Returns the message shown to the operator, including the available decisions.
     pub fn text(&self) -> String {
         match self {
             Self::WhereIsPizza { pizza } => {
                 format!("Where is pizza {pizza}? Decide: pizza_gone (it is remade), on_device (name the place)")
             }
-            Self::ClearLane { place } => format!("Something lies on {place}. Take it away, then decide: lane_clear"),
+            Self::ClearLane { place } => format!("There is an object in {place}. Remove it, then decide: lane_clear"),
             Self::JudgePizza { pizza, job } => {
                 format!("No camera judged {pizza} ({}). Decide: good, or bad (it is remade)", job.as_str())
             }
@@ -75,7 +90,7 @@ impl Question {
             }
             Self::TwinDevices { device } => {
                 format!(
-                    "Two devices answer to the id {device}. Switch one off, restart the other one, then decide: resolved"
+                    "Two devices have the ID {device}. Switch one off, restart the other one, then decide: resolved"
                 )
             }
             Self::ObeysAnotherController { device, seen } => {
@@ -91,18 +106,22 @@ impl Question {
             }
             Self::RemoveFromCounter { pizza } => {
                 format!(
-                    "Pizza {pizza} is not for the customer. If it lies on the counter, bin it; then decide: resolved"
+                    "Pizza {pizza} is not for the customer. If it is on the counter, throw it away; then decide: resolved"
                 )
             }
             Self::SlotDisputed { pizza, robot, place, claim } => {
                 let said = match claim {
-                    Claim::PutIn => format!("{robot} put pizza {pizza} into {place}, and the oven sees nothing there"),
-                    Claim::Blocked => format!("{robot} ran into something in {place}, and the oven sees nothing there"),
+                    Claim::PutIn => {
+                        format!("{robot} put pizza {pizza} into {place}, but the oven detects nothing there")
+                    }
+                    Claim::Blocked => {
+                        format!("{robot} ran into something in {place}, but the oven detects nothing there")
+                    }
                     Claim::FoundNothing => {
-                        format!("{robot} found nothing in {place}, and the oven sees pizza {pizza} there")
+                        format!("{robot} found nothing in {place}, but the oven detects pizza {pizza} there")
                     }
                 };
-                format!("{said}. The slot takes nothing more. Look into it and empty it, then decide: lane_clear")
+                format!("{said}. The slot is blocked. Check and empty it, then decide: lane_clear")
             }
             Self::RemoveFromOven { pizza, place } => {
                 format!(

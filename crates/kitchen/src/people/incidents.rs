@@ -17,7 +17,7 @@ impl Kitchen {
     pub(crate) fn raise_incident(&mut self, question: Question, decides_itself_at: Option<Millis>) -> u64 {
         self.meta.incidents += 1;
         let id = self.meta.incidents;
-        self.event(Event::IncidentRaised { incident: id, question: question.text() });
+        self.event(Event::IncidentRaised { incident: id, question: question.recorded_text(self.rules()) });
         let incident = Incident {
             id,
             question,
@@ -145,7 +145,7 @@ impl Kitchen {
                 | Question::RemoveFromCounter { .. },
                 Decision::Resolved,
             ) => {}
-            (question, _) => return Err(Refusal::Invalid { what: question.text() }),
+            (question, _) => return Err(Refusal::Invalid { what: question.recorded_text(self.rules()) }),
         }
         Ok(())
     }

@@ -45,15 +45,19 @@ impl Kitchen {
         match (attempt.state, attempt.started_at) {
             (AttemptState::Unknown, _) => {
                 let left = attempt.proof_at.map(|at| at.saturating_sub(now));
-                why("unknown", format!("nobody knows what became of {id}: its lane waits for proof"), left)
+                why(
+                    "unknown",
+                    format!("the result of {id} is unknown: its lane is blocked until it has provably ended"),
+                    left,
+                )
             }
             (_, Some(since)) => {
                 let expected = self.expected_ms(&attempt.device, id.task.job.action(), ms);
                 let left = (since + expected).saturating_sub(now);
-                why("working", format!("works at {id} for {}", seconds(now - since)), Some(left))
+                why("working", format!("has been working on {id} for {}", seconds(now - since)), Some(left))
             }
             (AttemptState::Accepted, None) if attempt.has_after => {
-                why("reserved", format!("has accepted {id} and waits for the pizza"), None)
+                why("reserved", format!("has accepted {id} and is waiting for the pizza"), None)
             }
             _ => why("told", format!("was told to do {id} {} ago", seconds(now - attempt.opened_at)), None),
         }
@@ -64,11 +68,11 @@ impl Kitchen {
         if self.zone_held(&device.facts.zone) {
             // The empty name stands for the whole kitchen.
             let all = self.zone_held("");
-            let who = if all { "the whole kitchen".to_owned() } else { format!("its zone {:?}", device.facts.zone) };
-            return why("held", format!("{who} stands still"), None);
+            let scope = if all { "the whole kitchen".to_owned() } else { format!("its zone {:?}", device.facts.zone) };
+            return why("held", format!("{scope} is on hold"), None);
         }
         if let Some(at) = device.rest_until.filter(|_| device.is_up()) {
-            let text = "it said no a moment ago, and rests before it is asked again".to_owned();
+            let text = "it refused a task, and gets new work after a short delay".to_owned();
             return why("resting", text, Some(at.saturating_sub(now)));
         }
         if !device.may_work(self.epoch()) {
@@ -91,28 +95,32 @@ impl Kitchen {
     fn idle_before(&self, id: &DeviceId) -> Explanation {
         let waiting = self.prep_candidates();
         if waiting.is_empty() {
-            return why("nothing-waits", "no pizza waits to be begun".to_owned(), None);
+            return why("nothing-waits", "no pizzas are queued".to_owned(), None);
         }
         if !self.can_bake_and_finish() {
-            return why("no-exit", "no oven or no robot after the ovens can work: nothing is begun".to_owned(), None);
+            return why(
+                "no-exit",
+                "no pizza is started until an oven and an after-oven robot are available".to_owned(),
+                None,
+            );
         }
         let mut plan = self.plan();
         self.book_prepared(&mut plan);
         let Some(lane) = self.devices.get(id).and_then(Device::free_lane) else {
-            return why("lane-taken", "something lies on its lane".to_owned(), None);
+            return why("lane-taken", "its lane is occupied".to_owned(), None);
         };
         match self.next_choice(&plan, &waiting, &[Place { device: id.clone(), lane }]) {
             Some(choice) => {
                 let recipe = self.pizzas.get(&choice.pizza).map_or("", |p| p.recipe.as_str());
                 let slot_in = seconds(plan.slots[choice.slot].free_at.saturating_sub(plan.now));
                 let text = format!(
-                    "begins {} ({recipe}) in {}, so that it is ready as an oven slot falls free in {slot_in}",
+                    "starts {} ({recipe}) in {}, so that it is ready when an oven slot becomes free in {slot_in}",
                     choice.pizza,
                     seconds(choice.begin_in)
                 );
                 why("just-in-time", text, Some(choice.begin_in))
             }
-            None => why("no-slot", "no oven slot can be planned with".to_owned(), None),
+            None => why("no-slot", "no oven slot is available".to_owned(), None),
         }
     }
 
@@ -128,7 +136,9 @@ impl Kitchen {
         };
         let next = self.active_pizzas().filter(|p| p.state == PizzaState::Prepping).filter_map(under_way).min();
         match next {
-            Some(ms) => why("awaits-prep", format!("the next pizza is prepared in {}", seconds(ms)), Some(ms)),
+            Some(ms) => {
+                why("awaits-prep", format!("the next pizza will be ready to load in {}", seconds(ms)), Some(ms))
+            }
             None => why("nothing-waits", "no pizza is on its way to it".to_owned(), None),
         }
     }
@@ -141,7 +151,7 @@ impl Kitchen {
                 let ms = at.saturating_sub(self.meta.now);
                 why("awaits-bake", format!("takes {pizza} out of its oven in {}", seconds(ms)), Some(ms))
             }
-            None => why("nothing-bakes", "no pizza bakes that it is reserved for".to_owned(), None),
+            None => why("nothing-bakes", "it is not reserved for any pizza in an oven".to_owned(), None),
         }
     }
 
@@ -154,10 +164,10 @@ impl Kitchen {
         let now = self.meta.now;
         let id = pizza.id;
         if let Some(incident) = pizza.parked.or(pizza.incident) {
-            return why("incident", format!("{id} waits for a person's answer to incident {incident}"), None);
+            return why("incident", format!("{id} is waiting for a person to resolve incident {incident}"), None);
         }
         if let Some(gate) = &pizza.gate {
-            return why("verdict", format!("{id} waits for a verdict ({})", gate.job.as_str()), None);
+            return why("verdict", format!("{id} is waiting for a verdict ({})", gate.job.as_str()), None);
         }
         match pizza.state {
             PizzaState::Queued => {
@@ -165,30 +175,31 @@ impl Kitchen {
                     return why;
                 }
                 let first = self.pizzas.queue().first().is_some_and(|k| k.2 == id);
-                let text = if first { "is the next to be begun" } else { "waits behind more urgent pizzas" };
+                let text = if first { "will be started next" } else { "is queued behind more urgent pizzas" };
                 why("queued", format!("{id} {text}"), None)
             }
             PizzaState::Prepped => self.why_not_loaded(pizza),
             PizzaState::Baking | PizzaState::Loading => {
-                let exit = pizza.exit.as_ref().map_or("nobody yet".to_owned(), |e| {
+                let exit = pizza.exit.as_ref().map_or("the next free robot".to_owned(), |e| {
                     format!(
-                        "{} from {} to {} from now",
+                        "{} between {} and {} from now",
                         e.device,
                         seconds(e.from.saturating_sub(now)),
                         seconds(e.until.saturating_sub(now))
                     )
                 });
                 let left = pizza.bake_end.map(|at| at.saturating_sub(now));
-                why("baking", format!("{id} is taken out by {exit}: that robot is free for it first"), left)
+                why("baking", format!("{id} will be taken out by {exit}"), left)
             }
             PizzaState::Baked => {
                 let left = pizza.burn_at.map(|at| at.saturating_sub(now));
-                let text = format!("{id} waits for a robot, and burns in {}", left.map_or("-".to_owned(), seconds));
+                let text =
+                    format!("{id} is waiting for a robot, and burns in {}", left.map_or("-".to_owned(), seconds));
                 why("awaits-robot", text, left)
             }
             state => {
                 let word = format!("{state:?}").to_uppercase();
-                why("under-way", format!("{id} is {word} for {}", seconds(now - pizza.since)), None)
+                why("under-way", format!("{id} has been {word} for {}", seconds(now - pizza.since)), None)
             }
         }
     }
@@ -198,14 +209,16 @@ impl Kitchen {
         let order = self.orders.get(&pizza.order)?;
         let id = pizza.id;
         if !self.lease_allows(id) {
-            let text = format!("{id} waits: the backend has not answered for so long that it may have given it away");
+            let text = format!(
+                "{id} is waiting: the assignment lease has expired, so the backend may have reassigned the order"
+            );
             return Some(why("lease-over", text, None));
         }
         match order.waiting() {
             Waiting::ToBegin => None,
-            Waiting::ToBeAnnounced => Some(why("queued", format!("{id} waits behind more urgent pizzas"), None)),
+            Waiting::ToBeAnnounced => Some(why("queued", format!("{id} is queued behind more urgent pizzas"), None)),
             Waiting::ToBeCleared => {
-                Some(why("awaits-backend", format!("{id} waits for the backend to hear that it is begun here"), None))
+                Some(why("awaits-backend", format!("{id} is waiting for the backend to acknowledge its start"), None))
             }
         }
     }
@@ -219,21 +232,23 @@ impl Kitchen {
         let request = PassageRequest { recipe, ready_at: plan.now, load_ms: self.load_ms(pizza, recipe) };
         let passage = plan.next_slot().and_then(|slot| plan.passage(request, slot, 0));
         let Some(passage) = passage else {
-            return why("no-exit", format!("{id} waits: no oven or no robot after the ovens can work"), None);
+            return why("no-exit", format!("{id} is waiting: no oven or no after-oven robot is available"), None);
         };
         let left = passage.load_at.saturating_sub(plan.now);
         if passage.held_ms > 0 {
-            let text = format!("{id} waits: no robot could take it out in time if it were loaded now");
+            let text = format!("{id} is waiting: no robot could take it out in time if it were loaded now");
             return why("exit-taken", text, Some(left));
         }
         if left > 0 {
-            return why("slots-taken", format!("{id} waits for an oven slot"), Some(left));
+            return why("slots-taken", format!("{id} is waiting for an oven slot"), Some(left));
         }
         let late_ms = self.delay_after_loss(&plan, recipe, &passage);
         if late_ms > 0 {
-            let text = format!("{id} waits: with it, something would burn if a robot after the ovens were lost (n-1)");
+            let text = format!(
+                "{id} is waiting: if it were loaded now, the loss of an after-oven robot would burn a pizza (n-1)"
+            );
             return why("n-1", text, Some(late_ms));
         }
-        why("next", format!("{id} is loaded next"), Some(0))
+        why("next", format!("{id} will be loaded next"), Some(0))
     }
 }

@@ -26,7 +26,7 @@ const MUST_OCCUR: [&str; 21] = [
     "CANCELLED",
     "REJECTED_",
     "Where is pizza",
-    "Something lies on",
+    "There is an object in",
     "No camera judged",
     "fails on different devices",
     "is not for the customer",

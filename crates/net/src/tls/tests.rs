@@ -21,7 +21,7 @@ impl Site {
 
     fn issue(&self, name: &str) {
         let names = ["localhost".to_owned(), "127.0.0.1".to_owned(), "fd00::1".to_owned()];
-        self.authority.issue("somebody", &names, &self.path(&format!("{name}.pem")), &self.path("key")).unwrap();
+        self.authority.issue("someone", &names, &self.path(&format!("{name}.pem")), &self.path("key")).unwrap();
     }
 }
 
@@ -30,7 +30,7 @@ fn summary_shows_owner_issuer_names_and_expiry() {
     let site = Site::new();
     site.issue("cert");
     let summary = Summary::read(&site.path("cert.pem")).unwrap();
-    assert_eq!((summary.subject.as_str(), summary.issuer.as_str()), ("CN=somebody", "CN=test"));
+    assert_eq!((summary.subject.as_str(), summary.issuer.as_str()), ("CN=someone", "CN=test"));
     assert_eq!(summary.names, ["localhost", "127.0.0.1", "fd00::1"]);
     // `days_left` rounds down to whole days, so the result may already be one day less.
     assert!((CERTIFICATE_DAYS - 1..=CERTIFICATE_DAYS).contains(&summary.days_left()));

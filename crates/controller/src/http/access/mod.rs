@@ -42,7 +42,7 @@ pub const CONFIGURED_ADMIN: &str = "admin";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caller {
     /// Any caller when authentication is disabled. The name that the caller supplies is not verified.
-    Anybody,
+    Unrestricted,
     /// An anonymous caller on a public route.
     Unknown,
     /// A caller with the admin token from the configuration.
@@ -64,7 +64,7 @@ impl Caller {
     /// Returns the caller's role. None for anonymous callers on public routes.
     pub fn role(&self) -> Option<Role> {
         match self {
-            Self::Anybody | Self::Configured => Some(Role::Admin),
+            Self::Unrestricted | Self::Configured => Some(Role::Admin),
             Self::Unknown => None,
             Self::Holder { role, .. } => Some(*role),
         }
@@ -78,7 +78,7 @@ impl Caller {
     /// Returns the name of the caller's token. None without a token.
     pub fn name(&self) -> Option<&str> {
         match self {
-            Self::Anybody | Self::Unknown => None,
+            Self::Unrestricted | Self::Unknown => None,
             Self::Configured => Some(CONFIGURED_ADMIN),
             Self::Holder { name, .. } => Some(name),
         }
@@ -136,7 +136,7 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     let options = &api.sources().access;
     let path = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
     if options.mode == Mode::Open {
-        return Ok(Caller::Anybody);
+        return Ok(Caller::Unrestricted);
     }
     if path.is_some_and(|path| page::is_file(path) || who(request.method(), path) == Who::Anyone) {
         return Ok(Caller::Unknown);
@@ -199,7 +199,7 @@ impl Api {
     /// Returns false if the caller's token has expired or been revoked. Long-running streams check this regularly.
     pub(super) fn is_still_valid(&self, caller: &Caller) -> bool {
         match caller {
-            Caller::Anybody | Caller::Unknown | Caller::Configured => true,
+            Caller::Unrestricted | Caller::Unknown | Caller::Configured => true,
             Caller::Holder { token, .. } => {
                 self.node().with_kitchen(|kitchen| kitchen.token(token).is_some()) && is_unexpired(caller, wall_ms())
             }
@@ -220,7 +220,7 @@ impl Api {
         let key = match caller {
             Caller::Holder { token, .. } => token.to_string(),
             // Callers with the configured admin token share one limit. Token IDs contain no spaces, so no other token has this key.
-            Caller::Anybody | Caller::Unknown | Caller::Configured => "the configured".to_owned(),
+            Caller::Unrestricted | Caller::Unknown | Caller::Configured => "the configured".to_owned(),
         };
         self.0.limits.requests.take(key, boottime_ms()).map_err(|wait_s| {
             let detail = "too many requests with this token: send fewer, or give each user a separate token";
@@ -232,7 +232,7 @@ impl Api {
 fn is_unexpired(caller: &Caller, wall_ms: u64) -> bool {
     match caller {
         Caller::Holder { ends_wall, .. } => ends_wall.is_none_or(|ends| wall_ms < ends),
-        Caller::Anybody | Caller::Unknown | Caller::Configured => true,
+        Caller::Unrestricted | Caller::Unknown | Caller::Configured => true,
     }
 }
 
@@ -286,7 +286,10 @@ mod tests {
         assert_eq!(tablet.actor(Some("ann")), "tablet: ann");
         assert_eq!(tablet.actor(Some("chef: ann")), "tablet: chef: ann", "the first colon follows the token's name");
         assert_eq!(Caller::Configured.actor(Some(" ")), "admin");
-        assert_eq!((Caller::Anybody.actor(Some("ann")), Caller::Anybody.actor(None)), ("ann".into(), "api".into()));
+        assert_eq!(
+            (Caller::Unrestricted.actor(Some("ann")), Caller::Unrestricted.actor(None)),
+            ("ann".into(), "api".into())
+        );
     }
 
     #[test]

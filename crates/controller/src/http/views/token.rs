@@ -86,7 +86,7 @@ impl AccessView {
         let rules = OPEN.iter().chain(&RULES).filter(|(_, _, who)| role.is_some_and(|role| who.has(role)));
         let ends_wall = match caller {
             Caller::Holder { ends_wall, .. } => *ends_wall,
-            Caller::Anybody | Caller::Unknown | Caller::Configured => None,
+            Caller::Unrestricted | Caller::Unknown | Caller::Configured => None,
         };
         Self {
             open,
