@@ -2,8 +2,6 @@
 //!
 //! `UPDATE_GOLDEN=1 cargo test --test cli` updates the golden files.
 
-#[path = "support/pages.rs"]
-mod pages;
 #[path = "support/process.rs"]
 mod process;
 
@@ -119,36 +117,6 @@ fn every_help_text_matches_golden_file() {
             on_file, text,
             "`brigade {command} --help` has changed. If this is intended, update the golden file with UPDATE_GOLDEN=1"
         );
-    }
-}
-
-/// Returns the `ctl` subcommands in a page's examples, with at most two words each.
-fn ctl_commands_in(text: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    for quoted in text.split('`').skip(1).step_by(2).chain(text.lines().filter(|line| line.starts_with("    brigade")))
-    {
-        let mut words = quoted.split_whitespace().skip_while(|word| *word == "brigade");
-        if words.next() == Some("ctl") {
-            let is_word =
-                |word: &&str| word.chars().all(|c| c.is_ascii_lowercase() || c == '-') && !word.starts_with('-');
-            found.push(words.take_while(is_word).take(2).collect::<Vec<_>>().join(" "));
-        }
-    }
-    found
-}
-
-#[test]
-fn documented_ctl_commands_exist() {
-    for (page, text) in pages::pages() {
-        for verb in ctl_commands_in(&text) {
-            let first = verb.split(' ').next().unwrap_or_default();
-            let is_leaf = |name: &str| {
-                COMMANDS.contains(&format!("ctl {name}").as_str())
-                    && !COMMANDS.iter().any(|c| c.starts_with(&format!("ctl {name} ")))
-            };
-            let is_there = verb.is_empty() || is_leaf(first) || COMMANDS.contains(&format!("ctl {verb}").as_str());
-            assert!(is_there, "{} mentions `ctl {verb}`, which does not exist", page.display());
-        }
     }
 }
 

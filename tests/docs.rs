@@ -6,6 +6,8 @@ mod pages;
 
 use std::path::Path;
 
+use brigade::cli::Cli;
+use clap::CommandFactory;
 use pages::pages;
 
 /// Returns the targets of all links in a page, except those in code blocks.
@@ -59,4 +61,52 @@ fn summary_lists_every_page() {
             "docs/SUMMARY.md does not list {path}"
         );
     }
+}
+
+/// Returns the words of each inline code span and of each line in a code block.
+fn examples(text: &str) -> Vec<Vec<&str>> {
+    let mut code = Vec::new();
+    for (n, part) in text.split("```").enumerate() {
+        let is_fenced = n % 2 == 1;
+        code.extend(part.lines().filter(|line| is_fenced || line.starts_with("    ")));
+        code.extend(part.split('`').skip(1).step_by(2));
+    }
+    let is_argument = |word: &&str| !word.starts_with(['#', '|', '&', '>']);
+    code.into_iter().map(|line| line.split_whitespace().take_while(is_argument).collect()).collect()
+}
+
+/// Returns the first word that is not a subcommand or option of `command`. Values and placeholders are skipped.
+fn unknown_argument<'a>(command: &clap::Command, words: &[&'a str]) -> Option<&'a str> {
+    let (word, rest) = words.split_first()?;
+    if let Some(name) = word.strip_prefix("--") {
+        let Some(option) = command.get_arguments().find(|arg| arg.get_long() == Some(name)) else { return Some(word) };
+        return unknown_argument(command, rest.get(usize::from(option.get_action().takes_values())..)?);
+    }
+    match command.find_subcommand(word) {
+        Some(subcommand) => unknown_argument(subcommand, rest),
+        None if command.has_subcommands() && word.starts_with(char::is_lowercase) => Some(word),
+        None => unknown_argument(command, rest),
+    }
+}
+
+/// Returns the first make target, subcommand or option in an example that does not exist.
+fn unknown_word<'a>(cli: &clap::Command, words: &[&'a str]) -> Option<&'a str> {
+    match words {
+        ["make", target, ..] => (!include_str!("../Makefile").contains(&format!("\n{target}:"))).then_some(target),
+        ["brigade", rest @ ..] | ["cargo", "run", "--", rest @ ..] => unknown_argument(cli, rest),
+        ["ctl", ..] => unknown_argument(cli, words),
+        _ => None,
+    }
+}
+
+#[test]
+fn documented_commands_and_options_exist() {
+    let mut cli = Cli::command();
+    cli.build();
+    let unknown_in = |text: &str| -> Vec<String> {
+        examples(text).iter().filter_map(|words| unknown_word(&cli, words)).map(str::to_owned).collect()
+    };
+    assert_eq!(unknown_in("`make tea`, `ctl orders eat`, `brigade demo --hot`"), ["tea", "eat", "--hot"]);
+    let unknown = pages().into_iter().map(|(page, text)| (page, unknown_in(&text)));
+    assert_eq!(unknown.filter(|(_, words)| !words.is_empty()).collect::<Vec<_>>(), []);
 }

@@ -21,7 +21,7 @@ pub mod simulate;
 /// Control kitchens of pizza-cooking robots.
 #[derive(Parser)]
 #[command(name = "brigade", version, about, max_term_width = 100)]
-struct Cli {
+pub struct Cli {
     #[command(subcommand)]
     command: Command,
 }
