@@ -104,7 +104,6 @@ impl ClockTest {
     }
 
     /// Waits until every order is READY. Asserts that each item was delivered exactly once, that no pizza was made twice, and that none burnt.
-    /// A pizza may be discarded and remade if the kitchen can't prove that it is good.
     fn assert_all_delivered_once(&self) {
         for order in &self.orders {
             wait_for(&format!("order {order} to be READY"), || {
@@ -114,7 +113,8 @@ impl ClockTest {
             });
         }
         let record = Record::read(&self.record).expect("the devices' record exists");
-        assert_eq!((record.made_twice(), record.burnt()), (0, 0));
+        let events = || self.kitchen.get(1, "/v1/events?after=0&wait=0&limit=1000").body;
+        assert_eq!((record.made_twice(), record.burnt(), record.remade()), (0, 0, 0), "{}", events());
         let delivered = record.delivered();
         assert!(delivered.len() == 2 * self.orders.len() && delivered.values().all(|n| *n == 1), "{delivered:?}");
     }
@@ -135,8 +135,6 @@ fn wall_clock_jumps_affect_only_displayed_times() {
     test.order(1);
     test.assert_all_delivered_once();
     assert_eq!(test.kitchen.leader(), leader, "a jump of the wall clock must not cause an election");
-    let record = Record::read(&test.record).expect("the devices' record exists");
-    assert_eq!(record.remade(), 0, "a jump of the wall clock must not cause a remake");
     let hours: Vec<String> = test.orders.iter().map(|o| hour(&test.shown(o)["placed_at"])).collect();
     assert!(
         hours[0] != hours[3] && hours[3] != hours[5],
