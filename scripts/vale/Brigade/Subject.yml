@@ -1,0 +1,10 @@
+extends: existence
+message: "Name the subject instead of '%s'."
+level: error
+scope: raw
+nonword: true
+tokens:
+  # The exception is a text in the replicated audit log, which must not change.
+  - '(?i)(?<![a-z])(whoever|whomever|whom|anybody|somebody)(?![a-z])(?! has stored most)'
+  - '(?m)(?<=//[/!]? |^|\. )(Who|What) [a-z]+\b(?![^.\n]*\?)'
+  - '(?<=fn )(who|what)_'
