@@ -6,12 +6,14 @@
 CARGO  ?= cargo
 DEMO   ?= --orders 20 --exit
 SEEDS  ?= 10000
+# With --workspace, all suites use the same features, so switching between them rebuilds nothing.
+TEST   := $(CARGO) test --workspace
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	simulate chaos fleet power conform api-test page monitoring mutants \
+	long simulate chaos fleet power conform api-test page monitoring mutants \
 	bench bench-schedule bench-system bench-archive \
 	release-build image deb compose-test package-test
 
@@ -19,8 +21,8 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 demo: build ## Run a kitchen on this machine: DEMO="--orders 5 --kill-leader-every 5 --exit"
 	$(CARGO) run --quiet -- demo $(DEMO)
 
-test: deps ## Run all tests
-	BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1 $(CARGO) test --workspace
+test: deps ## Run the tests that every change must pass
+	BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1 $(TEST)
 
 verify: deps ## Check formatting, lints, prose and the list of deliberate defects
 	$(CARGO) fmt --check
@@ -49,21 +51,27 @@ help-all:
 	@awk -F ':.*## ' $(FORMAT_HELP) $(firstword $(MAKEFILE_LIST))
 
 ## Long tests
+long: ## Run the long tests that CI runs, with fixed seeds
+	$(MAKE) simulate SEEDS=1000
+	$(MAKE) power ROUNDS=20 SEED=4200
+	$(MAKE) chaos KILLS=20 SEED=2000
+	$(MAKE) fleet ORDERS=100 SEED=7
+
 simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
-	SEEDS=$(SEEDS) $(CARGO) test --quiet --package brigade-simulation -- --nocapture every_order_ends
+	SEEDS=$(SEEDS) $(TEST) --quiet --test simulation -- --nocapture every_order_ends
 
 chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
-		$(CARGO) test --test chaos random -- --ignored --nocapture
+		$(TEST) --test chaos random -- --ignored --nocapture
 
 fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
-	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(CARGO) test --test fleet -- --ignored --nocapture
+	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet -- --ignored --nocapture
 
 power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
-	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(CARGO) test --test power -- --nocapture every_acknowledged_order
+	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --test power -- --nocapture every_acknowledged_order
 
 conform: deps ## Test the conformance kit with 87 devices that each break one rule
-	BRIGADE_NEEDS_MOSQUITTO=1 $(CARGO) test --package brigade-conform -- --include-ignored --nocapture
+	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --include-ignored --nocapture
 
 api-test: build ## Send generated requests to the kitchen's and the backend's API: SECONDS=120 SEED=7
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) scripts/api-test
@@ -73,7 +81,7 @@ page: build ## Test the web pages in Chromium, and save screenshots in target/pa
 	/usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
 
 monitoring: deps ## Check the metrics, alerts and dashboard with promtool
-	scripts/with-promtool $(CARGO) test --test monitoring
+	scripts/with-promtool $(TEST) --test monitoring
 
 mutants: deps ## Apply each deliberate defect and run the test that must catch it: DEFECTS="lease-ignored no-fence-check"
 	scripts/mutants $(DEFECTS)
