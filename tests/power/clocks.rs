@@ -42,12 +42,14 @@ struct ClockTest {
 }
 
 impl ClockTest {
-    fn start() -> Self {
+    /// Starts the nodes with their monotonic clocks ahead by `lead`. A clock that is behind the kernel's would turn timed waits into busy loops.
+    fn start(lead: Duration) -> Self {
         let shim = Shim::compile("clockshift.c", include_str!("clockshift.c"));
         let mut kitchen = Kitchen::lay_out("[menu]\nspeed = 40\n");
         for node in kitchen.nodes.values_mut() {
             let file = node.data_dir.with_extension("clock");
-            std::fs::write(&file, [0; 16]).expect("the directory is writable");
+            std::fs::write(&file, [0, lead.as_millis() as i64].map(i64::to_ne_bytes).concat())
+                .expect("the directory is writable");
             node.environment = vec![shim.preload(), ("CLOCKSHIFT_FILE".to_owned(), file)];
         }
         kitchen.start(&[1, 2, 3]);
@@ -122,7 +124,7 @@ impl ClockTest {
 
 #[test]
 fn wall_clock_jumps_affect_only_displayed_times() {
-    let mut test = ClockTest::start();
+    let mut test = ClockTest::start(Duration::ZERO);
     test.order(3);
     test.wait_for_fact("placed", 1);
     let leader = test.kitchen.leader();
@@ -158,7 +160,7 @@ fn hour(time: &Value) -> String {
 /// nodes' brokers.
 #[test]
 fn leader_does_not_grant_leases_after_sleep() {
-    let mut test = ClockTest::start();
+    let mut test = ClockTest::start(SLEEP);
     let recorder = MessageRecorder::start(&test.kitchen.brokers(), "power");
     test.order(4);
     test.wait_for_fact("placed", 1);
@@ -174,7 +176,8 @@ fn leader_does_not_grant_leases_after_sleep() {
         others.iter().any(in_charge).then_some(())
     });
     wait_for("the machine to wake up", || (asleep.elapsed() >= SLEEP).then_some(()));
-    test.shift(leader, 0, -(SLEEP.as_millis() as i64));
+    // Removing the lead makes it look as if the monotonic clock had stopped during the sleep.
+    test.shift(leader, 0, 0);
     test.kitchen.nodes[&leader].signal(Signal::CONT);
     wait_for("the former leader to become a follower", || {
         let own = test.kitchen.get(leader, "/v1/cluster").body;

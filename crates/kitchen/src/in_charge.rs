@@ -76,6 +76,9 @@ impl Kitchen {
         if !gap_measured {
             self.handle_unmeasured_gap();
         }
+        if self.errs_on_the_safe_side() {
+            self.extend_report_deadlines();
+        }
         self.event(Event::InCharge { node, epoch });
         Ok(Reply::InCharge { epoch })
     }

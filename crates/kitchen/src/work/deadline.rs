@@ -9,6 +9,9 @@ use crate::refusal::Refusal;
 use crate::report::{AttemptId, Job};
 use crate::{Attempt, Device, Kitchen};
 
+/// Maximum time that a loaded oven may wait for a lease, in milliseconds. It covers an election and a switch of brokers.
+const LEASE_WAIT_MS: Millis = 10_000;
+
 /// An action that is due at a certain time.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Due {
@@ -101,7 +104,24 @@ impl Kitchen {
     /// to the current node in charge.
     fn transfer_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         let is_silent = pizza.oven.as_ref().is_some_and(|slot| self.has_yet_to_report(&slot.device));
-        pizza.transfer_by.filter(|_| !is_silent)
+        pizza.transfer_by.filter(|_| !is_silent).map(|at| at + self.lease_wait_ms(pizza).unwrap_or(0))
+    }
+
+    /// Returns the extra time for an oven that detects the pizza and only lacks a lease to start the bake. Since rules version 3.
+    fn lease_wait_ms(&self, pizza: &Pizza) -> Option<Millis> {
+        let bake = self.attempts.latest(pizza.id, Job::Bake).filter(|bake| bake.state == AttemptState::Accepted)?;
+        let is_loaded = self.lane(bake.lane())?.content.is_some();
+        // The slot may already be hot, so the wait must stay well below the window.
+        is_loaded.then_some(LEASE_WAIT_MS.min(bake.window_ms? / 2))
+    }
+
+    /// Gives devices time to report to a new node in charge. Otherwise, an outage would make healthy devices look stuck.
+    pub(crate) fn extend_report_deadlines(&mut self) {
+        let earliest = self.meta.now + self.settings().stuck_grace_ms;
+        let due_soon = self.attempts.values().filter(|a| a.due_at.is_some_and(|at| at < earliest));
+        for id in due_soon.map(|a| a.id).collect::<Vec<_>>() {
+            self.attempts.get_mut(&id).expect("it was just listed").due_at = Some(earliest);
+        }
     }
 
     /// Returns true if the kitchen can't expect a report about the end of the bake, for example because the oven is lost.

@@ -162,3 +162,27 @@ fn exit_of_new_robot_is_planned_with_its_declared_time() {
     let exit = line.pizza().exit.clone().expect("an exit is reserved");
     assert!(exit.until - exit.from >= 18_000, "{exit:?}");
 }
+
+#[test]
+fn robot_is_not_declared_stuck_because_of_outage() {
+    let mut line = running(Job::Finish);
+    line.outage(20_000);
+    line.take_charge(true);
+    line.tenure(Command::DeadlinesDue);
+    assert_eq!(discards(&line), []);
+    ends_ready(&mut line);
+    assert_eq!(line.known("a1").failures_total, 0);
+}
+
+#[test]
+fn loaded_oven_may_wait_briefly_for_its_lease() {
+    // The kitchen normally expects the bake to start within 6 s after the load, which takes 2 s.
+    for (delay_ms, expected) in [(12_000, vec![]), (20_000, vec![Spoiled::BakeFailed])] {
+        let mut line = running(Job::Load);
+        line.device("oven1").faults.unleased = true;
+        line.pass(delay_ms);
+        line.device("oven1").faults.unleased = false;
+        line.pass(1_000);
+        assert_eq!(discards(&line), expected, "{delay_ms} ms");
+    }
+}

@@ -57,6 +57,8 @@ pub struct Faults {
     pub repeats: bool,
     /// The oven's sensors detect nothing, even in a full slot.
     pub blind: bool,
+    /// The device receives no leases, so it starts no tasks.
+    pub unleased: bool,
 }
 
 pub struct ModelDevice {
@@ -348,7 +350,7 @@ impl ModelDevice {
             Some(After::Loaded(lane)) => !self.faults.blind && world.lanes.contains_key(&place(&self.id, lane)),
             Some(After::Ms(_)) | None => true,
         };
-        leased && ready && !self.held && !self.estop && self.mode == Mode::Automatic
+        leased && !self.faults.unleased && ready && !self.held && !self.estop && self.mode == Mode::Automatic
     }
 
     fn start(&mut self, id: AttemptId, now: Millis, world: &mut World) {
