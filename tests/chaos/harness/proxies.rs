@@ -9,6 +9,8 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
+use rustix::io::Errno;
+use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -45,7 +47,7 @@ impl Proxies {
                 let cuts = cuts.clone();
                 tokio::spawn(async move {
                     // Use a blocking thread, because searching all open files can take longer than a heartbeat interval.
-                    let looked = tokio::task::spawn_blocking(move || party_at(&known, from.port())).await;
+                    let looked = tokio::task::spawn_blocking(move || party_at(&known, from, seen)).await;
                     connect(client, own, looked.ok().flatten(), server, cuts).await;
                 });
             }
@@ -103,8 +105,36 @@ async fn pass(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, link: (Party, Par
     }
 }
 
-/// Returns the party whose process has a socket with this local port.
-fn party_at(known: &BTreeMap<u32, Party>, port: u16) -> Option<Party> {
+/// Returns the party whose process opened this connection.
+fn party_at(known: &BTreeMap<u32, Party>, from: SocketAddr, to: SocketAddr) -> Option<Party> {
+    for (pid, party) in known {
+        match owns_connection(*pid, from, to) {
+            Ok(true) => return Some(*party),
+            Err(Errno::PERM | Errno::NOSYS) => return party_in_socket_table(known, from.port()),
+            Ok(false) | Err(_) => {}
+        }
+    }
+    None
+}
+
+/// Inspects the sockets of a process. Containers may not permit this.
+fn owns_connection(pid: u32, from: SocketAddr, to: SocketAddr) -> Result<bool, Errno> {
+    let process = pidfd_open(Pid::from_raw(pid as i32).ok_or(Errno::SRCH)?, PidfdFlags::empty())?;
+    let files = std::fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
+    for number in files.filter_map(|file| file.file_name().to_str()?.parse().ok()) {
+        let socket = match pidfd_getfd(&process, number, PidfdGetfdFlags::empty()) {
+            Err(Errno::BADF) => continue,
+            copy => std::net::TcpStream::from(copy?),
+        };
+        if socket.local_addr().ok() == Some(from) && socket.peer_addr().ok() == Some(to) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Looks up a local port in the table of all sockets. This is only a fallback, because it can take longer than a Raft heartbeat's timeout.
+fn party_in_socket_table(known: &BTreeMap<u32, Party>, port: u16) -> Option<Party> {
     let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
     let end = format!(":{port:04X}");
     let is_its = |line: &&str| line.split_whitespace().nth(1).is_some_and(|local| local.ends_with(&end));
