@@ -18,7 +18,7 @@ pub async fn decide_incidents(api: &Api, brokers: &[String], history: impl Fn() 
     let open = api.get_any("/v1/incidents?open=true").await.unwrap_or_default();
     for incident in open["items"].as_array().into_iter().flatten() {
         let (place, decision) = match incident["kind"].as_str() {
-            Some("clear_lane") => (place_in(incident), "lane_clear"),
+            Some("clear_lane" | "slot_disputed") => (place_in(incident), "lane_clear"),
             Some("where_is_pizza") => (incident["pizza"].as_str().and_then(|p| place_of(&history(), p)), "pizza_gone"),
             Some("item_fails") => (None, "retry"),
             Some("judge_pizza") => (None, "good"),
