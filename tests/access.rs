@@ -12,7 +12,7 @@ use process::{Ended, Kitchen, Node, brigade, run};
 use serde_json::Value;
 
 /// Starts a kitchen that requires tokens and logs at trace level.
-fn start_closed_kitchen() -> Kitchen {
+fn start_kitchen_with_tokens() -> Kitchen {
     Kitchen::open_with(|node| {
         node.access = "mode = \"tokens\"".to_owned();
         node.more.push_str("[log]\nfilter = \"trace\"\n");
@@ -41,7 +41,7 @@ fn add(kitchen: &Kitchen, name: &str, role: &str) -> String {
 
 #[test]
 fn first_token_file_is_private_and_valid() {
-    let mut kitchen = start_closed_kitchen();
+    let mut kitchen = start_kitchen_with_tokens();
     let path = kitchen.node.data_dir.join("admin-token");
     let token = fs::read_to_string(&path).expect("the file exists");
     assert_eq!(fs::metadata(&path).expect("the file exists").permissions().mode() & 0o777, 0o600);
@@ -66,7 +66,7 @@ fn first_token_file_is_private_and_valid() {
 
 #[test]
 fn tokens_can_be_added_listed_used_and_revoked() {
-    let kitchen = start_closed_kitchen();
+    let kitchen = start_kitchen_with_tokens();
     let admin = kitchen.token.clone();
     let words = ["tokens", "add", "--name", "ann", "--role", "operator", "--expires-in", "90d", "--id", "ann"];
     let added = ctl(&kitchen, admin.as_deref(), &words);
@@ -98,7 +98,7 @@ fn tokens_can_be_added_listed_used_and_revoked() {
 
 #[test]
 fn tokens_survive_crash_and_first_token_is_not_recreated() {
-    let mut kitchen = start_closed_kitchen();
+    let mut kitchen = start_kitchen_with_tokens();
     let token = add(&kitchen, "ann", "viewer");
     let path = kitchen.node.data_dir.join("admin-token");
     let before = fs::read_to_string(&path).expect("the file exists");
@@ -139,7 +139,7 @@ fn files_with(dir: &Path, text: &str) -> Vec<String> {
 
 #[test]
 fn tokens_never_appear_in_log_or_data() {
-    let mut kitchen = start_closed_kitchen();
+    let mut kitchen = start_kitchen_with_tokens();
     let admin = kitchen.token.clone().expect("a kitchen that requires tokens has a first one");
     let token = add(&kitchen, "ann", "viewer");
     let wrong = "brigade_a-token-that-was-mistyped";

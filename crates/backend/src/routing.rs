@@ -12,7 +12,7 @@ use brigade_protocol::{Id, Millis};
 
 use super::explain::{Exclusion, Explanation, Numbers, Other};
 
-/// A kitchen is considered as good as the best one if its cost is at most this many milliseconds higher.
+/// Kitchens within this many milliseconds of the lowest cost are treated as tied.
 const NEAR_MS: Millis = 30_000;
 /// Like `NEAR_MS`, but as a percentage of the best kitchen's cost. The larger of the two limits applies.
 const NEAR_PCT: u64 = 10;

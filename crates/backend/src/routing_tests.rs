@@ -96,7 +96,7 @@ fn choose_kitchen_gives_reason_for_each_exclusion() {
 }
 
 #[test]
-fn choose_kitchen_returns_earliest_time_if_all_are_late() {
+fn choose_kitchen_fails_with_earliest_time_if_all_are_late() {
     let pool = Pool::of(&[5_000_000, 4_000_000]);
     let refused = choose(&[id("margherita")], &pool.candidates());
     assert_eq!(refused, Err(NoKitchen::TooLate { earliest_ms: 4_000_000 }));

@@ -101,7 +101,7 @@ pub enum Policy {
     Off,
     /// If a robot fails, the others can empty the ovens in time, using the shelf if necessary
     Shelf,
-    /// If a robot fails, the others can take out and finish every pizza in time
+    /// Reserve capacity to finish every pizza in time if one robot fails
     Strict,
 }
 

@@ -59,7 +59,7 @@ pub(super) struct Bench {
     /// Highest epoch seen before the bench took charge. Leader and lease messages with this epoch or a lower one come from another
     /// controller.
     epoch_before: Epoch,
-    /// True once the bench has taken charge.
+    /// True once the bench is the device's active controller.
     is_in_charge: bool,
     pub(super) idx: u64,
     pub(super) answers: Answers,

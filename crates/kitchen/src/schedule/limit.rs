@@ -116,8 +116,8 @@ impl<'r> FromIterator<&'r Recipe> for Mix {
     }
 }
 
-/// Returns the steady rate X* of a mix of pizzas: the smallest ratio of executors to mean occupancy over all stages. Returns None
-/// if there are no pizzas or if a stage has no executors.
+/// Returns the steady-state throughput for a mix of pizzas, which is that of the slowest stage. The throughput of a stage is its
+/// number of executors divided by the mean time per pizza. Returns None if there are no pizzas or if a stage has no executors.
 pub fn steady_rate(mix: &Mix, line: Line) -> Option<SteadyRate> {
     let rate = |line: Line| {
         let of = |(m, work, stage): (u32, Millis, Bottleneck)| {

@@ -40,7 +40,7 @@ impl Claim {
 }
 
 impl Kitchen {
-    /// Returns the robot's claim about an oven slot if the attempt failed for a reason that contradicts the oven.
+    /// Returns the slot state implied by a robot's failure code, if it conflicts with the oven's report.
     pub(super) fn claim_of(&self, attempt: &Attempt, code: &str) -> Option<Claim> {
         let slot = attempt.touches.get(1).filter(|_| self.errs_on_the_safe_side())?;
         let oven = self.devices.get(&slot.device)?;
