@@ -60,7 +60,7 @@ impl Kitchen {
     }
 
     fn unblock(&mut self, place: &Place) {
-        if let Some(lane) = self.devices.lane_mut(&place) {
+        if let Some(lane) = self.devices.lane_mut(place) {
             lane.blocked = None;
         }
     }
@@ -191,7 +191,7 @@ impl Kitchen {
 
     fn person_cleared(&mut self, place: &Place) {
         self.unblock(place);
-        if let Some(lane) = self.devices.lane_mut(&place) {
+        if let Some(lane) = self.devices.lane_mut(place) {
             lane.content = None;
         }
     }

@@ -62,7 +62,7 @@ impl Kitchen {
         }
         let question = Question::SlotDisputed { pizza, robot: robot.clone(), place: slot.clone(), claim };
         let incident = self.raise_incident(question, None);
-        if let Some(lane) = self.devices.lane_mut(&slot) {
+        if let Some(lane) = self.devices.lane_mut(slot) {
             lane.blocked = Some(incident);
         }
         self.cut_heat(slot);

@@ -91,7 +91,7 @@ impl Kitchen {
     /// Blocks the lanes of an attempt until there is proof that it has ended.
     fn block_lanes(&mut self, attempt: &Attempt) {
         for place in &attempt.touches {
-            if let Some(lane) = self.devices.lane_mut(&place) {
+            if let Some(lane) = self.devices.lane_mut(place) {
                 lane.busy.insert(attempt.id);
             }
         }

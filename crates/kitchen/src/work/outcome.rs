@@ -60,7 +60,7 @@ impl Kitchen {
     pub(crate) fn end_attempt(&mut self, id: AttemptId, outcome: &Outcome) {
         let Some(attempt) = self.attempts.remove(&id) else { return };
         for place in &attempt.touches {
-            if let Some(lane) = self.devices.lane_mut(&place) {
+            if let Some(lane) = self.devices.lane_mut(place) {
                 lane.busy.remove(&id);
             }
         }
@@ -98,7 +98,7 @@ impl Kitchen {
             _ => return,
         };
         for place in left {
-            let lane = self.devices.lane_mut(&place);
+            let lane = self.devices.lane_mut(place);
             if let Some(lane) = lane.filter(|l| l.content == Some(Content::Pizza(attempt.id.task.pizza))) {
                 lane.content = None;
             }

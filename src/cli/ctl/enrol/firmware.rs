@@ -35,7 +35,7 @@ pub fn write(enrol: &Enrol, id: &str, config: &Config, ca: Option<&str>, key: &s
         files::replace(&path, ca, files::PUBLIC).map_err(at(&path))?;
     }
     let path = folder.join(FILE);
-    files::replace(&path, &text(enrol, id, config, ca.is_some(), key), files::PRIVATE).map_err(at(&path))?;
+    files::replace(&path, text(enrol, id, config, ca.is_some(), key), files::PRIVATE).map_err(at(&path))?;
     Ok(folder)
 }
 

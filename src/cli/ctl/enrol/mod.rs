@@ -195,7 +195,7 @@ fn set_controller_password(enrol: &Enrol, passwords: &mut Passwords, user: &str)
     }
     let key = known.as_ref().map_or_else(|| secret::draw(""), |text| text.trim().to_owned());
     if known.is_none() {
-        files::replace(&path, &format!("{key}\n"), files::PRIVATE).map_err(at(&path))?;
+        files::replace(&path, format!("{key}\n"), files::PRIVATE).map_err(at(&path))?;
     }
     passwords.set(user, &key);
     Ok(known.is_none())

@@ -89,7 +89,7 @@ async fn add(node: &RaftNode, dir: &Path, generated: &mut Option<NewToken>) -> i
 async fn generate(dir: &Path) -> io::Result<NewToken> {
     let (token, path) = (token::draw(), dir.join(FILE));
     let hash = token::hash(&token);
-    tokio::task::spawn_blocking(move || files::replace(&path, &format!("{token}\n"), files::PRIVATE))
+    tokio::task::spawn_blocking(move || files::replace(&path, format!("{token}\n"), files::PRIVATE))
         .await
         .map_err(io::Error::other)??;
     let id = format!("first-{:08x}", rand::random::<u32>()).parse().expect("the text is a valid ID");
