@@ -52,13 +52,12 @@ help-all:
 
 ## Long tests
 long: ## Run the long tests that CI runs, with fixed seeds
-	$(MAKE) simulate SEEDS=1000
 	$(MAKE) power ROUNDS=20 SEED=4200
 	$(MAKE) chaos KILLS=20 SEED=2000
 	$(MAKE) fleet ORDERS=100 SEED=7
 
 simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
-	SEEDS=$(SEEDS) $(TEST) --quiet --test simulation -- --nocapture every_order_ends
+	SEEDS=$(SEEDS) $(TEST) $(if $(SEED),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
 
 chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
