@@ -151,7 +151,7 @@ fn tokens_never_appear_in_log_or_data() {
         kitchen.get("/v1/nothing");
     }
     kitchen.token = Some(admin.clone());
-    // Restart the controller, so that any leaked token has also been written to the database or a snapshot.
+    // Restart the controller to flush any leaked token to the database or a snapshot.
     kitchen.restart();
     let log = kitchen.log_text();
     assert!(log.contains("TRACE") && log.contains("does not allow it"), "the log is not detailed enough for this test");

@@ -136,7 +136,7 @@ async fn will_is_published_only_on_connection_loss() {
 }
 
 #[tokio::test]
-async fn client_with_same_id_disconnects_existing_client() {
+async fn duplicate_client_id_disconnects_existing_client() {
     for_each_broker(async |broker| {
         let (mut first, _) = connect(Options::new(broker.url(), "same")).await;
         let (second, _) = connect(Options::new(broker.url(), "same")).await;
@@ -163,7 +163,7 @@ async fn offline_session_queues_qos_1_messages_until_expiry() {
             .await
             .unwrap();
         writer.publisher.publish_acknowledged(publication("s/long", "2")).await.unwrap();
-        // Wait until the first message has expired. No event signals this.
+        // Sleep until the first message expires, because there is no event to wait for.
         tokio::time::sleep(Duration::from_millis(2_100)).await;
         options.subscriptions.clear();
         let (mut sleeper, session_present) = connect(options).await;
@@ -186,8 +186,8 @@ async fn unacknowledged_message_is_redelivered() {
         let first = next_message(&mut careful).await;
         careful.publisher.ack_when_room(&first).await.unwrap();
         next_message(&mut careful).await;
-        // The broker processes packets in order. Once it has acknowledged this message, it has also processed the acknowledgement above.
-        // Otherwise, the next connection could take over the session first.
+        // The broker processes packets in order, so this round trip ensures that it has seen the acknowledgement above. Without it, the
+        // next connection could take over the session first.
         careful.publisher.publish_acknowledged(publication("after-the-ack", "")).await.unwrap();
         careful.close(TIMEOUT).await;
         options.subscriptions.clear();

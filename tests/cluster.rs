@@ -145,7 +145,7 @@ fn device(kitchen: &Kitchen, user: &str) -> Client {
 fn publish_facts(kitchen: &Kitchen, from: &Client, device: &str) {
     let facts = json!({ "v": 1, "kind": "oven", "fw": "1", "proto": 1, "lanes": [0], "actions": [] }).to_string();
     let publication = Publication::new(format!("brigade/v1/main-street/{device}/facts"), facts, Qos::AtLeastOnce);
-    // With MQTT 5, the broker reports the refusal. The test checks only which devices the kitchen knows.
+    // An MQTT 5 broker reports the refusal, but the test checks only which devices the kitchen has registered.
     let _ = kitchen.block_on(from.publisher.publish_acknowledged(publication));
 }
 

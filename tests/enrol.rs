@@ -220,7 +220,7 @@ enum BrokerKind {
     Embedded,
 }
 
-/// Makes a broker reload its files. The embedded broker detects changes on its own.
+/// Tells a broker to reload its files. The embedded broker detects changes automatically.
 fn reload(kind: BrokerKind, broker: &Process) {
     match kind {
         BrokerKind::Mosquitto => send_sighup(broker),
@@ -251,8 +251,8 @@ fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
     site.enrol_successfully(&["camera1", "--kind", "camera", "--stage", "prep"]);
     let broker = site.broker(kind);
     let _node = site.start(&["controller", "--config", &site.path("node.toml")], "node.log");
-    // Simulated pizzas can't move between processes. So the test merges the line files of three devices into one, and increases the speed. The
-    // camera uses its own file unchanged.
+    // Simulated pizzas can't move between processes, so merge the line files of three devices into one and increase the speed. The camera uses
+    // its own file unchanged.
     let line =
         ["robot1", "oven1", "robot3"].map(|id| std::fs::read_to_string(site.device_file(id)).unwrap_or_default());
     let devices: String =

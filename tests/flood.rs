@@ -21,10 +21,9 @@ const SLOW_CLIENTS: usize = 1_000;
 const FOLLOWERS: usize = 1_000;
 /// Interval at which a slow client sends a byte.
 const BYTE_EVERY: Duration = Duration::from_millis(200);
-/// Interval between orders. It is shorter than in any real kitchen of this size.
+/// Interval between orders. The resulting load exceeds that of any real kitchen of this size.
 const ORDER_EVERY: Duration = Duration::from_millis(20);
-/// Maximum increase in resident memory, in MiB. It allows for hyper's buffers for a thousand connections, and for memory that the allocator
-/// does not return.
+/// Maximum growth in resident memory, in MiB. Leaves room for hyper to buffer 1,000 connections, and for memory retained by the allocator.
 const EXTRA_MIB_MAX: f64 = 150.0;
 /// CPU budget for streaming the events of 100 orders to 1,000 subscribers, in milliseconds. A typical run uses less than half. Reading and
 /// encoding the events separately for each subscriber would exceed it.
@@ -83,8 +82,8 @@ async fn place_orders(api: String, name: &str, at_least: usize, go_on: Arc<Atomi
         interval.tick().await;
         let began = Instant::now();
         let url = format!("{api}/v1/orders/{name}-{}", took.len());
-        // If the disk stalls for seconds, the response is 503, and the outcome is unknown. Retry as a client would do, and include this time in
-        // the result.
+        // A disk stall of several seconds causes a 503 with an unknown outcome. Retry as a client would, and count the retries towards the
+        // latency.
         loop {
             let placed =
                 client.put(&url).json(&json!({ "items": ["margherita"] })).send().await.expect("the API responds");
@@ -143,7 +142,7 @@ async fn send_bad_requests(api: String) {
     }
 }
 
-/// Sends a request that stops in the middle of its header or body. Then sends single bytes until the server closes the connection.
+/// Sends a partial header or body, then trickles single bytes until the server closes the connection.
 async fn send_slowly(address: String, n: usize) {
     let mut socket = TcpStream::connect(address).await.expect("the server accepts the connection");
     let head = "GET /v1/orders HTTP/1.1\r\nhost: x\r\nx-slow: ";

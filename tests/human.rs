@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-/// A kitchen with devices, and a tablet for a person who takes pizzas out of the oven and finishes them.
+/// A kitchen with devices, plus a tablet for the person who unloads and finishes pizzas.
 struct Site {
     kitchen: Kitchen,
     line: Arc<LineHandle>,
@@ -58,7 +58,7 @@ impl Site {
         site
     }
 
-    /// Changes the recipe to short steps and a long window, because the simulated person reacts slowly compared with the accelerated kitchen.
+    /// Shortens the recipe's steps and extends its window, because the simulated person is slow relative to the accelerated kitchen.
     fn slow_down_recipe(&self) {
         let mut recipe = self.kitchen.get("/v1/recipes/margherita").body;
         let fields = recipe.as_object_mut().unwrap();

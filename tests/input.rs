@@ -113,7 +113,7 @@ fn facts(kind: &str, lanes: serde_json::Value, max_ms: u64) -> Vec<u8> {
         "oven" => vec![action("bake")],
         _ => vec![action("prep"), action("load"), action("discard")],
     };
-    // The limit for `orphan_ms` is lower than the one for `max_ms`. Keep `orphan_ms` valid if `max_ms` is valid.
+    // `orphan_ms` has a lower maximum than `max_ms`, so clamp it whenever `max_ms` is valid.
     let orphan_ms = if max_ms > SPAN_MS_MAX { max_ms } else { max_ms.min(600_000) };
     let facts = json!({
         "v": 1, "kind": kind, "fw": "1", "proto": 1, "lanes": lanes, "actions": actions, "hb_ms": 1_000, "orphan_ms": orphan_ms,

@@ -238,7 +238,7 @@ fn interrupted_replacement_of_wiped_node_can_be_retried() {
     site.kill(other);
     site.cook("with-the-new-one");
     wait_for("a refusal that lists the missing node", || {
-        // On a busy machine, leadership can change. Of the two remaining nodes, try to remove the one that is not in charge.
+        // Leadership can change on a busy machine, so try to remove whichever remaining node is not in charge.
         let removed = if site.in_charge()? == 4 { leader } else { 4 };
         let refused = site.ctl(&["cluster", "leave", "--node", &removed.to_string()]);
         assert_ne!(refused.code(), 0, "{}", refused.stdout);

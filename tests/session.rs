@@ -82,7 +82,7 @@ async fn pizza_passes_through_whole_line() {
 }
 
 #[tokio::test]
-async fn killed_robot_returns_with_new_boot_id() {
+async fn killed_robot_reconnects_with_new_boot_id() {
     for broker in AnyBroker::all() {
         let (line, _stop) = start(vec![broker.url()], &["robot1"]);
         let mut controller = Controller::connect(&broker.url(), &kitchen()).await;

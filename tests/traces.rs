@@ -87,7 +87,7 @@ fn completed_order_emits_one_trace_covering_all_devices() {
 }
 
 #[test]
-fn missing_collector_does_not_affect_orders() {
+fn unreachable_collector_does_not_affect_orders() {
     let traces = format!("[traces]\nendpoint = \"http://{}\"\n", process::free_address());
     let kitchen = Kitchen::open_with(|node| node.more += &traces).with_devices();
     kitchen.order("first");

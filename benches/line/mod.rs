@@ -1,4 +1,4 @@
-//! Measures `apply` in a kitchen that always has a fixed number of open pizzas. Its simulated devices are faster than real ones.
+//! Benchmarks `apply` with a constant number of open pizzas. The simulated devices are faster than real ones.
 #![allow(dead_code, reason = "each benchmark uses only a part")]
 
 use std::collections::{BTreeMap, BTreeSet};

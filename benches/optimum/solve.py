@@ -6,9 +6,9 @@
 
 This is a development tool: kitchens, tests and CI do not use it. The model follows the kitchen's rules, but keeps no reserve for failed robots,
 and every step takes exactly its planned time:
-  - A robot before the ovens prepares a pizza, and holds it until the pizza is in an oven.
+  - A before-oven robot prepares a pizza, and holds it until the pizza is in an oven.
   - An oven slot is occupied from the start of the load to the end of the unload.
-  - A robot after the ovens is occupied from the start of the unload to the end of the finish.
+  - An after-oven robot is occupied from the start of the unload to the end of the finish.
   - The unload starts within the window after the bake.
 The executors of a stage are interchangeable, so the solver only needs to consider the first n executors for pizza n.
 """
@@ -43,14 +43,14 @@ class Stage:
     def close(self):
         for executor in self.executors:
             self.model.add_no_overlap(executor)
-        # This constraint follows from those above, but helps the solver.
+        # This constraint is redundant, but helps the solver.
         self.model.add_cumulative(self.all, [1] * len(self.all), len(self.executors))
 
 
 def best_makespan(instance, limit_s):
     """Returns the makespan of the best schedule found, and a proven lower bound, both in milliseconds."""
     transfer, window = instance["transfer_ms"], instance["window_ms"]
-    # The kitchen's own schedule is a solution, so its makespan is the upper limit. If the model has no solution, the kitchen's schedule breaks one of the rules.
+    # The kitchen's own schedule is a solution, so its makespan is an upper bound. If the model has no solution, the kitchen's schedule breaks one of the rules.
     horizon = instance["off_ms"]
     model = cp_model.CpModel()
     makespan = model.new_int_var(instance["bound_ms"], horizon, "makespan")

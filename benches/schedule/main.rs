@@ -1,4 +1,4 @@
-//! Measures the schedule: burnt and remade pizzas, makespan divided by its lower bound, and the duration of a scheduling pass.
+//! Benchmarks the scheduler: burnt and remade pizzas, makespan divided by its lower bound, and the duration of a scheduling pass.
 //!
 //! Run `cargo bench --bench schedule` or `make bench-schedule`. An argument selects one part: `reference`, `shops` or `pass`. `optimum`
 //! writes the instances for benches/optimum as JSON, with the kitchen's makespans. The benchmarks only print results, and can't fail.
@@ -10,7 +10,7 @@ mod pass;
 mod sets;
 mod table;
 
-/// Results of other scheduling policies for the reference set, from an earlier model without noise or failures.
+/// Baseline results for other scheduling policies on the reference set. They come from an earlier model without noise or failures.
 const BASELINE: &str = "\
 For comparison, the reference set without noise or failures (an earlier model, 150 pizzas):
   loading each pizza into any free oven burns 3.3% of the pizzas at 2/4/2, 44.6% at 3/4/1, 4.1% at 4/4/2, 11% at 6/10/3;

@@ -4,17 +4,17 @@ use brigade::kitchen::Recipe;
 use brigade::simulate::arrivals::reference_menu;
 use brigade::simulate::chance::Chance;
 
-/// Instances of the same kind, all for the same line.
+/// A group of similar instances that share a line layout.
 pub struct Set {
     /// Name in the printed table.
     pub name: String,
-    /// The line, such as 2/4/2.
+    /// Line layout, such as 2/4/2.
     pub line: &'static str,
     /// For each instance, the recipe of every pizza.
     pub instances: Vec<Vec<Recipe>>,
 }
 
-/// Lines of the reference set. In the last two, robots compete for ovens.
+/// Line layouts in the reference set. In the last two, robots compete for ovens.
 const LINES: [&str; 6] = ["2/4/2", "3/4/1", "4/4/2", "6/10/3", "4/2/4", "6/3/6"];
 
 /// The reference set: prep 45 to 90 s, bake 150 to 270 s, finish 30 to 60 s, transfer 8 s, window 25 s.
@@ -24,8 +24,8 @@ pub fn reference() -> Vec<Set> {
 }
 
 /// Random hybrid flow shops, generated as in J. Carlier and E. Neron, "An exact method for solving the multi-processor flow-shop", RAIRO
-/// Operations Research 34 (2000): 10 or 15 jobs, and times chosen uniformly at random from 3 to 20 units of ten seconds. Each stage has three
-/// machines, except for one narrow stage in layouts a to c.
+/// Operations Research 34 (2000): 10 or 15 jobs, and times chosen uniformly at random from 3 to 20 units of ten seconds. Each stage has
+/// three machines, except for one bottleneck stage in layouts a to c.
 ///
 /// The instances in that paper have five or ten stages, but these have the kitchen's three. In addition, transfers take 8 s and occupy both
 /// devices, there is no buffer between stages, and a baked pizza may stay in the oven for at most 25 s.

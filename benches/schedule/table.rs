@@ -34,7 +34,7 @@ const POLICIES: [(NMinusOne, u8, &str); 4] = [
     (NMinusOne::Shelf, 4, "shelf+4"),
 ];
 
-/// Sums over the instances of a set.
+/// Totals across all instances in a set.
 #[derive(Default)]
 struct Sum {
     runs: f64,

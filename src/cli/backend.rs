@@ -20,7 +20,7 @@ use crate::{protocol, shutdown, telemetry};
 const INVALID_CONFIGURATION: u8 = 2;
 /// Minimum length of an externally generated token: 128 bits as hexadecimal digits.
 const TOKEN_LENGTH_MIN: usize = 32;
-/// Maximum number of connections. Every kitchen keeps one open, and so does every client that is following an order.
+/// Maximum number of connections. Each kitchen holds one open, as does each client following an order.
 const CONNECTIONS_MAX: usize = 20_000;
 
 /// Arguments of `brigade backend`. They override environment variables, which override the configuration file.
@@ -59,7 +59,7 @@ enum Command {
     Register {
         /// Name of the kitchen
         kitchen: protocol::Id,
-        /// Use the token in this file instead of creating and printing a new one
+        /// Read the token from this file instead of generating and printing one
         ///
         /// The token must have at least 32 characters.
         #[arg(long, value_name = "FILE")]
@@ -117,7 +117,7 @@ async fn serve_until_stopped(options: Options) -> Result<()> {
     telemetry::start(&options.log);
     let _recorder = telemetry::record();
     let stop = shutdown::on_signals()?;
-    // Bind the port before opening the database, so that a second instance reports that the port is in use, not that the database is locked.
+    // Bind the port before opening the database, so that a second instance fails with a port conflict rather than a database lock error.
     let listener = TcpListener::bind(options.listen).await;
     let listener = listener.with_context(|| format!("can't listen on {}", options.listen))?;
     let address = listener.local_addr()?;

@@ -40,7 +40,7 @@ enum Command {
 
 #[derive(clap::Args)]
 struct Issue {
-    /// Any node's configuration file (TOML), used for the list of nodes
+    /// Configuration file (TOML) of any node; provides the node list
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
     /// Output directory for the CAs and certificates (created if missing)
@@ -106,7 +106,7 @@ impl Issue {
             );
         }
         let peer_names: Vec<String> = names.iter().cloned().collect();
-        // Clients on the node itself use these names.
+        // Names for local clients.
         names.extend(["localhost".to_owned(), "127.0.0.1".to_owned()]);
         names.extend(self.names.iter().cloned());
         let public_names: Vec<String> = names.into_iter().collect();
@@ -114,7 +114,7 @@ impl Issue {
         self.issue_if_needed(peers, &subject, &peer_names, &dir.join(PEER), &dir.join(PEER_KEY))
     }
 
-    /// Issues the certificate for a server that is not a replica. The server does not receive a peer certificate, so it can't act as a replica.
+    /// Issues a certificate for a non-replica server. The server gets no peer certificate, so it can't impersonate a replica.
     fn issue_service(&self, config: &Config, name: &str, public: &Authority) -> Result<()> {
         let dir = self.out.join(name);
         std::fs::create_dir_all(&dir).with_context(|| format!("can't create directory {}", dir.display()))?;
@@ -125,7 +125,7 @@ impl Issue {
         self.issue_if_needed(public, &subject, &names, &dir.join(NODE), &dir.join(NODE_KEY))
     }
 
-    /// Issues a certificate, unless the existing one covers all `names` and does not expire soon.
+    /// Issues a certificate, unless the existing one covers all `names` and is not due for renewal.
     fn issue_if_needed(
         &self,
         authority: &Authority,

@@ -18,7 +18,7 @@ pub struct Args {
     shell: Shell,
 }
 
-/// Shells whose scripts are tested.
+/// Supported shells. Only shells with tested completion scripts are listed.
 #[derive(Clone, Copy, ValueEnum)]
 enum Shell {
     Bash,

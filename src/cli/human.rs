@@ -36,7 +36,7 @@ pub struct Args {
     /// Zone where the person works
     #[arg(long)]
     zone: Option<Id>,
-    /// Log in to the broker with the password in this file
+    /// File containing the broker password
     ///
     /// The user name is the device ID.
     #[arg(long, value_name = "FILE")]
@@ -47,12 +47,12 @@ pub struct Args {
     /// Address to serve the page on; non-loopback addresses require --token-file
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7480")]
     listen: SocketAddr,
-    /// Require the token in this file to open the page
+    /// File containing the token required to open the page
     ///
     /// The token must have at least 16 characters.
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
-    /// Also serve the page under this host name; repeatable
+    /// Additional host name to serve the page under; repeatable
     #[arg(long, value_name = "HOST")]
     name: Vec<String>,
     /// Serve the page over https with this certificate (PEM)

@@ -42,7 +42,7 @@ enum Command {
     Broker(broker::Args),
     /// Run a whole kitchen on this machine and cook some orders
     Demo(demo::Args),
-    /// Simulate a line of devices in virtual time, to plan a kitchen
+    /// Simulate a line of devices in virtual time for capacity planning
     Simulate(simulate::Args),
     /// Issue and show a kitchen's certificates
     Certs(certs::Args),

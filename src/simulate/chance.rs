@@ -8,7 +8,6 @@ use crate::kitchen::Millis;
 pub struct Chance(u64);
 
 impl Chance {
-    /// Creates a generator with the given seed.
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
@@ -31,7 +30,7 @@ impl Chance {
         (self.next() >> 11) as f64 / (1u64 << 53) as f64
     }
 
-    /// Returns true with a probability of `permille` in a thousand.
+    /// Returns true with probability `permille` / 1000.
     pub fn happens(&mut self, permille: u64) -> bool {
         self.between(0, 999) < permille
     }

@@ -76,7 +76,7 @@ impl Machine {
         self.record_result(instruction, CommandResult::Done);
     }
 
-    /// Cancels a task if that is still possible. A load, unload or discard that has already started is completed instead.
+    /// Cancels a task if possible. Once started, a load, unload or discard runs to completion.
     pub fn cancel(&mut self, instruction: InstructionId, attempt: AttemptId) {
         if let Some(work) = self.tasks.get_mut(&attempt) {
             let moves = matches!(work.task.action, Action::Load | Action::Unload | Action::Discard);

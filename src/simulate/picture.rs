@@ -1,7 +1,7 @@
-//! Draws a run as SVG: the tasks on every lane of every device, and below them how long each order took.
+//! Renders a run as SVG. The upper chart shows the tasks on each lane, and the lower chart shows how long each order took.
 //!
-//! Both charts share one time axis, so that a queue below can be matched with the devices above. The SVG is written without a library,
-//! because it contains only simple shapes and text. Its white background keeps it readable in dark viewers.
+//! The charts share a time axis, so that a backlog can be correlated with device activity. The SVG contains only simple shapes and text, so
+//! no library is needed. A white background keeps it readable in dark mode.
 
 mod chart;
 mod ready;
@@ -20,7 +20,7 @@ const RIGHT: f64 = 24.0;
 const TOP: f64 = 64.0;
 /// Height of one lane.
 const ROW: f64 = 18.0;
-/// Height of the time axis's labels, below each chart.
+/// Height of the time axis labels below each chart.
 const AXIS: f64 = 44.0;
 /// Height of the lower chart, which shows when orders were ready.
 const READY: f64 = 180.0;

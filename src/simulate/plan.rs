@@ -5,19 +5,18 @@ use crate::kitchen::{DeviceKind, Millis, Recipe, RecipeId, Settings};
 /// Number of devices of each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinePlan {
-    /// Robots before the ovens.
+    /// Number of before-oven robots.
     pub before: u32,
     pub ovens: u32,
     /// Slots in each oven.
     pub slots_per_oven: u32,
-    /// Robots after the ovens.
+    /// Number of after-oven robots.
     pub after: u32,
     pub cameras: u32,
 }
 
 impl LinePlan {
-    /// Returns an entry for each kind of device: the prefix of the devices' IDs, the kind, the number of devices, and the number of lanes
-    /// per device. The devices of each kind are numbered from 1.
+    /// Returns (ID prefix, kind, device count, lanes per device) for each kind of device. Devices of each kind are numbered from 1.
     pub fn devices(&self) -> [(&'static str, DeviceKind, u32, u32); 4] {
         [
             ("b", DeviceKind::BeforeOven, self.before, 1),
@@ -88,13 +87,13 @@ pub struct Arrival {
     pub at: Millis,
     /// Recipe of each pizza.
     pub items: Vec<RecipeId>,
-    /// Promised time in milliseconds from the arrival. None means the site's default.
+    /// Promised lead time, in milliseconds from the order's arrival. None means the site's default.
     pub promise_ms: Option<Millis>,
     /// Priority. Orders with a higher number go first.
     pub priority: i8,
 }
 
-/// How often devices fail and cameras reject a pizza, and how long repairs take.
+/// Device failure rates, repair time and inspection failure rate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Failures {
     /// Mean time between failures of one robot; 0 if robots never fail.

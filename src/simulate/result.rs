@@ -1,4 +1,4 @@
-//! Outcome of a run: counts, times and their theoretical limits, and the tasks of every device.
+//! Results of a run: counts, timings, theoretical bounds and per-device task history.
 
 use std::collections::BTreeMap;
 
@@ -65,14 +65,14 @@ pub struct Outcome {
     pub remade_by: BTreeMap<String, u64>,
     /// Time from the first order to the last packed pizza.
     pub makespan_ms: Millis,
-    /// Lower bound on the makespan of any schedule, without failures and with the recipes' times.
+    /// Lower bound on the makespan of any schedule, assuming nominal recipe times and no failures.
     pub lower_bound_ms: Millis,
     /// The limit that determines the lower bound.
     pub bounded_by: &'static str,
     /// Makespan divided by lower bound.
     pub makespan_by_bound: f64,
     pub pizzas_per_hour: f64,
-    /// Upper bound: no schedule can sustain more pizzas per hour.
+    /// Upper bound on sustained throughput, in pizzas per hour.
     pub limit_per_hour: f64,
     /// The stage that determines the upper bound.
     pub bottleneck: &'static str,

@@ -1,5 +1,4 @@
-//! The event loop: it takes the earliest event, applies it to the kitchen, and schedules the events that follow from the kitchen's
-//! decisions.
+//! The event loop: applies events to the kitchen in time order and schedules the resulting follow-up events.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -16,7 +15,7 @@ use super::world::World;
 
 /// A device that is silent for this long is considered lost.
 const LOST_MS: Millis = 5_000;
-/// Maximum time that a run continues after the last order arrives.
+/// A run is cut off this long after the last order arrives.
 const RUN_LIMIT_MS: Millis = 48 * 3_600_000;
 
 /// Scheduled event.

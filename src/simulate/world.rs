@@ -1,4 +1,4 @@
-//! The devices in a run, and the pizzas that move between them.
+//! Simulates the devices in a run and moves pizzas between them.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ pub struct Started {
 }
 
 impl World {
-    /// Creates the devices in a plan.
+    /// Creates the devices listed in `plan`.
     pub fn new(plan: &Plan) -> Self {
         let mut machines = Vec::new();
         for (name, kind, count, lanes) in plan.line.devices() {
@@ -155,7 +155,7 @@ impl World {
         machine.is_changed = true;
     }
 
-    /// Makes a device fail. If it was unloading an oven, the pizza counts as taken out if at least half of the unloading time has passed.
+    /// Injects a device failure. An interrupted unload counts as having removed the pizza if it was at least half done.
     pub fn fail(&mut self, number: usize, now: Millis) {
         let running: Vec<AttemptId> = self.machines[number]
             .tasks

@@ -71,7 +71,7 @@ fn leader_cut_off_from_broker_hands_over_leadership() {
 
 /// Row 43 of the failure catalogue.
 #[test]
-fn devices_leave_broker_unreachable_by_controllers() {
+fn devices_fail_over_when_controllers_cannot_reach_broker() {
     let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(2), ..plan() }, 1);
     kitchen.start_guests(2);
     kitchen.wait_until_baking();
@@ -100,7 +100,7 @@ fn partitioned_devices_do_not_start_tasks_without_lease() {
     kitchen.wait_until_baking();
     let at = kitchen.cut(&[(Party::Broker(1), Party::Devices)]);
     kitchen.wait_until("the devices have received no lease for 3.5 s", |d| {
-        // While the link is cut, the proxy holds back all messages. Leases among them have expired by the time they arrive.
+        // The proxy buffers all messages while the link is cut, so any buffered leases are expired on arrival.
         let history = d.history();
         let quiet = history.devices().filter(|(_, f)| f.event == "leased").map(|(_, f)| f.t_ms).max().unwrap_or(0);
         brigade::clock::boottime_ms() > quiet.max(at) + 3_500

@@ -1,4 +1,4 @@
-//! Tests kitchens that consist of real processes. The tests kill or suspend processes, and cut network links.
+//! Chaos tests. They run kitchens as real processes, then kill or suspend those processes and cut network links.
 //!
 //! Each test injects one kind of fault. At the end, it checks every invariant against a recorded history. The history contains the devices'
 //! physical actions and the responses to clients, not the controllers' own view. The invariants and the failure catalogue are in

@@ -13,7 +13,7 @@ use serde_json::json;
 
 use crate::harness::{Brokers, Plan, TestKitchen};
 
-/// The rules version before the newest one.
+/// The second-newest rules version.
 const PREVIOUS: u32 = Rules::NEWEST.0 - 1;
 
 fn rules_version(kitchen: &TestKitchen) -> u64 {
@@ -88,7 +88,7 @@ fn describe_calls(history: &History) -> String {
 }
 
 #[test]
-fn program_with_older_rules_version_refuses_to_start() {
+fn downgraded_binary_refuses_to_start() {
     let mut kitchen = TestKitchen::with_orders(&Plan::default(), 1);
     kitchen.wait_until("the newest rules version is active", |d| rules_version(d) == u64::from(Rules::NEWEST.0));
     let follower = kitchen.followers()[0];

@@ -1,7 +1,7 @@
 //! Checks that docs/devices/asyncapi.json matches the code: topics, quality of service, retained messages, size limits and payloads.
 //!
-//! To compare the schemas with the decoders, the tests change or remove each member of every golden message in turn. Schema and decoder must
-//! either both accept or both refuse the result, because firmware developers may rely on either.
+//! To compare the schemas with the decoders, the tests change or remove each field of every golden message in turn. The schema and the
+//! decoder must agree on whether the result is valid, because firmware developers may rely on either.
 
 use std::collections::BTreeSet;
 
@@ -97,7 +97,7 @@ fn is_checked_only_by_schema(pointer: &str) -> bool {
     pointer.starts_with("/telem") || ["/conf", "/pct", "/temp_dc"].iter().any(|end| pointer.ends_with(end))
 }
 
-/// Collects the JSON pointers to all members of a value.
+/// Collects a JSON pointer to every field of a value.
 fn pointers(value: &Value, at: &str, found: &mut Vec<String>) {
     let mut inside = |name: &str, value: &Value| {
         let at = format!("{at}/{name}");
@@ -111,7 +111,7 @@ fn pointers(value: &Value, at: &str, found: &mut Vec<String>) {
     }
 }
 
-/// Replaces one member of a value, or removes it if `to` is None.
+/// Replaces one field of a value, or removes the field if `to` is None.
 fn changed(value: &Value, pointer: &str, to: Option<&Value>) -> Value {
     let mut value = value.clone();
     let (parent, name) = pointer.rsplit_once('/').expect("the pointer has a parent");

@@ -31,7 +31,7 @@ kind = "camera"
 stages = ["prep"]
 "#;
 
-/// Returns the example configuration from the repository, and the same configuration with all default values included.
+/// Returns the repository's example configuration, both as written and with all defaults filled in.
 fn configurations() -> Vec<Vec<u8>> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster");
     let example = std::fs::read(folder.join("node1.toml")).expect("the example exists");

@@ -70,7 +70,7 @@ proptest! {
     fn decoding_mutated_payload_never_panics(bytes in mutated(corpus())) {
         for leaf in LEAVES {
             let decode = |bytes: &[u8]| Message::decode(leaf, bytes);
-            // Encoding adds the optional members that the payload lacks. This may make the message too large, which is acceptable.
+            // Re-encoding fills in missing optional fields, so the message may legitimately exceed the size limit.
             let becomes_too_large = decode(&bytes).is_ok_and(|m| decode(&m.encode()).is_err_and(|e| is_too_large(&e)));
             if !becomes_too_large {
                 survives(&bytes, decode, Message::encode)?;

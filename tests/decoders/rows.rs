@@ -31,7 +31,7 @@ fn facts(kind: DeviceKind) -> Facts {
     }
 }
 
-/// Returns a report from an idle device. It contains the epoch that begins with the first log entry.
+/// Returns an idle device's report, with the epoch started by the first log entry.
 fn report() -> Report {
     let state = br#"{"v":1,"boot":"0000000000000007","rev":1,"mode":"AUTOMATIC","cond":"IDLE","estop":false,
         "fence":{"epoch":1099511627777},"holds":[],"tasks":[],"cmds":[],"errors":[]}"#;

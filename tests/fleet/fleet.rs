@@ -23,7 +23,7 @@ pub struct Plan {
     pub speed: u64,
     /// Whether the backend polls the kitchens. Otherwise the kitchens connect to the backend.
     pub polled: bool,
-    /// Whether assignment leases last only 5 s, so that they expire during a test.
+    /// Whether to shorten assignment leases to 5 s, so that they expire during a test.
     pub short_leases: bool,
 }
 
@@ -199,7 +199,7 @@ impl Fleet {
                 let ms = rng.random_range(200..6_000);
                 self.backend_is_dead_until = Some(Instant::now() + Duration::from_millis(ms));
                 *self.faults.entry("backends killed").or_default() += 1;
-                // Meanwhile, the backend stays down.
+                // The backend stays down during this time.
                 self.run_for(Duration::from_millis(ms)).await;
             }
             _ => {}

@@ -74,7 +74,7 @@ async fn no_acknowledged_orders_are_lost_if_backend_is_killed() {
     let registered: Value = registered.unwrap().json().await.unwrap();
     let token = registered["token"].as_str().unwrap().to_owned();
     let mut kitchen = FakeKitchen::new("k1");
-    // A throughput of 100,000 pizzas an hour, so that the kitchen is never full.
+    // Report a throughput of 100,000 pizzas per hour, so that the kitchen is never full.
     kitchen.report.limit_milli_per_hour = Some(100_000_000);
     let (mut acknowledged, mut process) = (BTreeSet::new(), Some(first));
     for round in 0..5 {

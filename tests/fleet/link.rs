@@ -1,4 +1,4 @@
-//! A network link that can be cut. Data sent while it is cut is delivered after the repair.
+//! A network link that can be cut. Data sent during the outage is delivered once the link is restored.
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};

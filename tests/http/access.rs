@@ -180,7 +180,7 @@ async fn last_admin_token_cannot_be_revoked() {
     get(&kitchen, 1, &token, "/v1/access").await.problem(401, "unauthenticated");
 }
 
-/// Makes node 1 create the first admin token and store it in the given directory. Returns the token.
+/// Has node 1 create the first admin token in the given directory. Returns the token.
 async fn first_token(kitchen: &Kitchen, dir: &std::path::Path) -> String {
     let options = Options { first_token_dir: Some(dir.to_owned()), ..Options::default() };
     let founding = ensure_admin_token(kitchen.members[&1].node.clone(), options, CancellationToken::new());

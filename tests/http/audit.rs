@@ -89,7 +89,7 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         let page = call(&router, "GET", "/v1/audit", None).await;
         let new: Vec<&Value> =
             page["items"].as_array().unwrap().iter().take_while(|r| r["number"].as_u64() > Some(known)).collect();
-        // An exchange with the backend is recorded only if it assigns orders, which this one does not.
+        // Backend exchanges are audited only if they assign orders, and this one assigns none.
         let is_read = method == "GET" || ["/v1/quotes", "/v1/backend/exchange"].contains(&path);
         assert_eq!(new.is_empty(), is_read, "{method} {path}: {new:?} for {answer}");
         let Some(first) = new.last() else { continue };

@@ -154,7 +154,7 @@ async fn node_in_maintenance_hands_over_leadership() {
     };
     set(9, true).await.problem(409, "members-unchanged");
     set(first, true).await.expect(StatusCode::OK);
-    // Normally, a node hands over leadership at the end of its tenure. But in this test, no node is in charge.
+    // A node normally hands over leadership when its tenure ends. No node is in charge in this test, so trigger the handover manually.
     kitchen.members[&first].node.hand_back().await;
     let handed_over = || kitchen.members[&first].node.leader().is_some_and(|leader| leader.node != first);
     wait_for("another leader to be elected", || handed_over().then_some(())).await;

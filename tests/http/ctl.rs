@@ -71,7 +71,7 @@ async fn audit_log_shows_actor_and_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn read_only_commands_show_kitchen_and_cluster() {
+async fn read_only_commands_show_kitchen_and_cluster_status() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("a").await;
     let api = kitchen.members[&1].api.clone();

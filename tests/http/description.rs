@@ -1,5 +1,5 @@
-//! Tests the API's OpenAPI description: it must match the golden file, contain exactly the API's routes, and cover every response in these
-//! tests. `support::send` calls `check_answer` for each response.
+//! Tests the OpenAPI document: it must match the golden file, list exactly the API's routes, and cover every response in these tests.
+//! `support::send` calls `check_answer` for each response.
 
 #[path = "../support/described.rs"]
 mod described;
@@ -21,7 +21,7 @@ fn description() -> &'static Description {
     READ.get_or_init(|| Description::read(GOLDEN))
 }
 
-/// Asserts that a response matches the description.
+/// Asserts that a response matches the OpenAPI document.
 #[track_caller]
 pub fn check_answer(method: &str, path: &str, answer: &Answer) {
     let got = Got { status: answer.status.as_u16(), headers: &answer.headers, text: &answer.text };
@@ -63,7 +63,7 @@ async fn documented_routes_exist_and_reject_other_methods() {
     }
 }
 
-/// Routes must be added with `OpenApiRouter::routes`, which also adds them to the description.
+/// Routes must be added with `OpenApiRouter::routes`, which also adds them to the OpenAPI document.
 #[test]
 fn all_routes_are_added_to_openapi_document() {
     let routers = [
@@ -82,7 +82,7 @@ fn operations_and_examples_in_openapi_document_are_valid() {
     described::check_document(&description().document);
 }
 
-/// docs/orders/api.md must mention every route in the description.
+/// docs/orders/api.md must mention every route in the OpenAPI document.
 #[test]
 fn documentation_covers_every_route() {
     let docs = include_str!("../../docs/orders/api.md");

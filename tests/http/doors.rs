@@ -23,7 +23,7 @@ pub fn closed() -> Options {
     Options { admin: Some(hash(ADMIN)), failures_per_min: 100_000, ..Options::default() }
 }
 
-/// The API of a single replica that requires tokens. It is called without sockets, and its event streams end immediately.
+/// A single replica's API with authentication enabled. Requests go directly to the router, and event streams end immediately.
 struct ClosedApi {
     kitchen: Kitchen,
     router: Router,
@@ -60,7 +60,7 @@ impl ClosedApi {
         paths
     }
 
-    /// Returns the method and path of every route. If a path does not support a method, the response lists the supported ones.
+    /// Returns the method and path of every route. The methods come from the `Allow` header of a 405 response.
     async fn routes(&self) -> BTreeSet<(String, String)> {
         let mut routes = BTreeSet::new();
         for path in self.paths() {

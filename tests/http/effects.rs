@@ -14,7 +14,7 @@ use crate::audit::{body, call_as, id_in};
 use crate::doors::{ADMIN, add, closed};
 use crate::support::{Kitchen, sources};
 
-/// Resources that requests can change, and the paths that return them.
+/// Mutable resources and their GET paths.
 const RESOURCES: [(&str, &str); 5] = [
     ("orders", "/v1/orders"),
     ("recipes", "/v1/recipes"),
@@ -47,7 +47,7 @@ async fn resources_changed_by(role: Role, polled: Option<ChangeLimits>) -> BTree
             if resource == "holds" {
                 view = json!([view["held_zones"], view["draining"]]);
             }
-            // Compare only the names of tokens, because the time of their last use changes with each request.
+            // Compare tokens by name only, because the last-used time changes with each request.
             let names =
                 view["items"].as_array().map(|items| items.iter().map(|i| i["name"].clone()).collect::<Value>());
             seen.insert(resource, if resource == "tokens" { names.unwrap_or_default() } else { view });

@@ -74,7 +74,7 @@ async fn resumed_stream_contains_each_entry_once() {
     for n in 3..6 {
         kitchen.order(&format!("o{n}")).await;
     }
-    // The header takes precedence over the query, because a browser repeats the first URL when it reconnects.
+    // The header takes precedence over the query, because a browser reuses the original URL when it reconnects.
     let last = first.last().unwrap().0;
     let mut stream = Stream::open(kitchen.url(1, "/v1/events?after=0"), Some(last)).await;
     kitchen.order("o6").await;

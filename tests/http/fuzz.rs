@@ -64,7 +64,7 @@ fn request() -> impl Strategy<Value = Request<Body>> {
     )
 }
 
-/// Generates JSON objects from member names and values that are typical for the API.
+/// Generates JSON objects from the API's typical field names and values.
 fn json() -> impl Strategy<Value = String> {
     let name = prop::sample::select(vec![
         "items",

@@ -1,4 +1,4 @@
-//! Tests the web page for operators: the files, their total size, and the API paths that they use.
+//! Tests the operator web page: its files, their total size, and the API paths they use.
 
 use reqwest::{Method, StatusCode};
 

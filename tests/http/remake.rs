@@ -78,7 +78,7 @@ async fn pizza_reported_as_bad_is_remade_once() {
     let order = kitchen.get("/v1/orders/a").await.expect(StatusCode::OK);
     assert_eq!((&order["status"], &order["pizzas"][0]["id"]), (&json!("IN_PROGRESS"), &remade["id"]));
     assert_eq!(order["discarded"].as_array().unwrap().len(), 1);
-    // The new pizza can't be remade, because it is still waiting: the robot has not confirmed yet that it has stopped working on the bad one.
+    // The replacement can't be remade yet. It is still waiting for the robot to confirm that work on the bad pizza has stopped.
     let waiting = kitchen.post(&format!("/v1/pizzas/{}/remake", remade["id"].as_str().unwrap()), report("too")).await;
     assert_eq!(waiting.problem(409, "nothing-to-remake")["state"], "QUEUED");
 }

@@ -155,9 +155,8 @@ fn hour(time: &Value) -> String {
     time.as_str().and_then(|t| t.get(..13)).unwrap_or_default().to_owned()
 }
 
-/// The age of the quorum lease is measured with a clock that stops while the machine sleeps. Without a further check, a leader whose machine
-/// wakes up would still consider this lease valid. It would then grant leases in response to old heartbeats that are still queued on the other
-/// nodes' brokers.
+/// The quorum lease uses a clock that stops during system sleep. Without an extra check, a leader would still trust that lease after waking up.
+/// It would then grant start leases in response to stale heartbeats queued on the other nodes' brokers.
 #[test]
 fn leader_does_not_grant_leases_after_sleep() {
     let mut test = ClockTest::start(SLEEP);
@@ -176,7 +175,7 @@ fn leader_does_not_grant_leases_after_sleep() {
         others.iter().any(in_charge).then_some(())
     });
     wait_for("the machine to wake up", || (asleep.elapsed() >= SLEEP).then_some(()));
-    // Removing the lead makes it look as if the monotonic clock had stopped during the sleep.
+    // Reset the offset, so that the monotonic clock appears to have stopped during the sleep.
     test.shift(leader, 0, 0);
     test.kitchen.nodes[&leader].signal(Signal::CONT);
     wait_for("the former leader to become a follower", || {
@@ -184,7 +183,7 @@ fn leader_does_not_grant_leases_after_sleep() {
         (own["leader"].as_u64().is_some_and(|now| now != leader) && own["tenure"]["in_charge"] == false).then_some(())
     });
     test.assert_all_delivered_once();
-    // The leader was certainly asleep at this time, so it received later heartbeats only after waking up.
+    // The leader is known to have been asleep at this point, so it received any later heartbeats only after waking up.
     let surely_asleep = asleep + SLEEP / 3;
     let recorded = recorder.recorded();
     assert!(recorded.heartbeats_after(surely_asleep) > 0, "no heartbeats were sent while the machine was asleep");

@@ -11,7 +11,7 @@ use super::site::{Kitchen, wait_for};
 /// Settings that cause snapshots and log purges after only a few dozen orders.
 const CONFIG: &str = "[raft]\nsnapshot_every = 60\nlog_keep = 10\n";
 
-/// Part of every error message about damaged storage.
+/// Recovery hint expected in every error about damaged storage.
 const NEXT_STEP: &str = "under a new node ID";
 
 pub fn copy_dir(from: &Path, to: &Path) {
@@ -56,7 +56,7 @@ fn manifest(dir: &Path) -> PathBuf {
     dir.join("db").join(name.trim())
 }
 
-/// Simulates a power cut while a record is being appended: the file already has its new size, but the end of the record is missing.
+/// Simulates a torn write during a power cut: the file has its new size, but the end of the appended record is missing.
 fn append_incomplete_record(manifest: &Path) {
     let mut bytes = fs::read(manifest).expect("the file is readable");
     let header = [0x5a, 0x5a, 0x5a, 0x5a, 60, 0, 1];
@@ -88,7 +88,7 @@ impl Damaged {
         let (dir, copy) = (kitchen.nodes[&victim].data_dir.clone(), kitchen.dir().join("copy"));
         let mut test = Self { kitchen, ledger, victim, dir, copy };
         test.orders(150);
-        // Restart the replica, so that RocksDB writes its log into table files.
+        // Restart the replica, so that RocksDB flushes its log to table files.
         test.kitchen.node(victim).kill();
         test.kitchen.start(&[victim]);
         test.kitchen.wait_until_ready(&[victim]);
@@ -217,7 +217,7 @@ fn damaged_snapshot_is_discarded_and_replica_continues() {
     flip_bit(&files(&test.dir.join("snapshots"), ".snapshot")[0], |len| len / 2);
     test.kitchen.start(&[test.victim]);
     test.kitchen.wait_until_ready(&[1, 2, 3]);
-    // The snapshot is checked in the background, so that a large one does not delay the start.
+    // The snapshot is checked in the background, so that a large one does not delay startup.
     wait_for("the damage to be detected", || {
         let error = test.kitchen.nodes[&test.victim].log_text();
         error.contains("The current snapshot is damaged and will be replaced").then_some(())

@@ -26,7 +26,7 @@ enum Change {
     DirectoryRemoved { path: String },
 }
 
-/// The durable content of the disk, and the name changes that are not durable.
+/// The disk's durable content, plus pending name changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Disk {
     files: BTreeMap<String, u64>,
@@ -130,12 +130,12 @@ impl Disk {
         self
     }
 
-    /// Returns the directories whose parents all exist, parents first.
+    /// Returns the directories reachable from the root, parents first.
     pub fn directories(&self) -> impl Iterator<Item = &str> {
         self.directories.iter().map(String::as_str).filter(|path| self.is_reachable(path))
     }
 
-    /// Returns the files whose parent directories all exist.
+    /// Returns the files reachable from the root.
     pub fn files(&self) -> impl Iterator<Item = (&str, KeptFile)> {
         let kept = |ino: &u64| KeptFile { ino: *ino, synced: self.synced.get(ino).copied().unwrap_or(0) };
         self.files.iter().filter(|(path, _)| self.is_reachable(path)).map(move |(path, ino)| (path.as_str(), kept(ino)))

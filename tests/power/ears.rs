@@ -27,7 +27,7 @@ impl Recorded {
         self.leases.iter().filter(|(_, under)| *under == epoch).count()
     }
 
-    /// Returns the heartbeats received after `moment` for which a lease with the given epoch was granted.
+    /// Returns the heartbeats that arrived after `moment` and were granted a lease in the given epoch.
     pub fn late_leases_with(&self, epoch: Epoch, moment: Instant) -> Vec<&Beat> {
         let is_late = |beat: &Beat| self.beats.get(beat).is_some_and(|at| *at > moment);
         self.leases.iter().filter(|(beat, under)| *under == epoch && is_late(beat)).map(|(beat, _)| beat).collect()

@@ -43,7 +43,7 @@ impl SmallDisk {
         let mut file = File::create(self.ballast()).expect("the file can be created");
         let chunk = [7; 4096];
         let chunks = if mb == 0 { u64::MAX } else { free.saturating_sub(mb << 20) / 4096 };
-        // Once the disk is full, writing fails, which is expected.
+        // Writes are expected to fail once the disk is full.
         let _ = (0..chunks).try_for_each(|_| file.write_all(&chunk));
     }
 

@@ -97,14 +97,14 @@ pub fn orders_at(kitchen: &Kitchen, id: u64) -> Option<BTreeMap<String, Value>> 
     }
 }
 
-/// Waits until the given nodes have applied the same log entries and have the same orders. Asserts that they have every acknowledged order.
+/// Waits until the given nodes converge on the same applied index and orders. Asserts that no acknowledged order is missing.
 pub fn assert_nothing_lost(kitchen: &Kitchen, ids: &[u64], ledger: &Ledger) {
     let lost = lost_orders(kitchen, ids, ledger);
     let logs: Vec<String> = ids.iter().map(|id| kitchen.nodes[id].log_end()).collect();
     assert!(lost.is_empty(), "lost acknowledged orders: {lost:?}\n{}", logs.join("\n--\n"));
 }
 
-/// Waits until the given nodes have applied the same log entries and have the same orders. Returns the acknowledged orders that they have lost.
+/// Waits until the given nodes converge on the same applied index and orders. Returns any acknowledged orders that are missing.
 pub fn lost_orders(kitchen: &Kitchen, ids: &[u64], ledger: &Ledger) -> Vec<String> {
     let orders = wait_for("the replicas to have the same orders", || {
         let all: Vec<_> = ids.iter().map(|id| orders_at(kitchen, *id)).collect::<Option<_>>()?;

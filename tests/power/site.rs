@@ -110,7 +110,7 @@ impl Node {
     }
 }
 
-/// Returns loopback addresses for `N` nodes. Other test programs do not use them.
+/// Returns loopback addresses for `N` nodes, without conflicting with other test binaries.
 fn free_addresses<const N: usize>() -> [[String; 3]; N] {
     [[(); 3]; N].map(|node| node.map(|()| Claim::for_good().expect("loopback has free ports").to_string()))
 }
@@ -150,7 +150,7 @@ impl Kitchen {
         kitchen
     }
 
-    /// Adds a node that the running nodes do not know yet.
+    /// Adds a node that the running nodes don't know about yet.
     pub fn add(&mut self, id: u64) {
         let [own] = free_addresses();
         let node = Node::new(self.dir.path(), id, own);

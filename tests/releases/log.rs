@@ -1,4 +1,4 @@
-//! Replays the logs of each release, and compares hashes of the state with those that were recorded when the release was created.
+//! Replays each release's logs, and compares the state hashes with those recorded at release time.
 
 use std::fs::File;
 use std::io::Read;
@@ -43,7 +43,7 @@ fn hash(kitchen: &Kitchen, archive: &InMemory) -> String {
     format!("{:x}", hasher.finalize())
 }
 
-/// Applies the entries. Returns lines of the form `INDEX HASH`: one for each block of `every` entries, and one for the last entry.
+/// Applies the entries. Returns an `INDEX HASH` line at intervals of `every` entries, and one for the last entry.
 fn states(entries: &[Vec<u8>], every: usize) -> Vec<String> {
     let (mut kitchen, mut archive, mut lines) = (Kitchen::default(), InMemory::default(), Vec::new());
     for (n, bytes) in entries.iter().enumerate() {

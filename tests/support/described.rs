@@ -1,4 +1,4 @@
-//! Checks responses against the API's OpenAPI description: the status must be described, required headers must be present, and the body must
+//! Validates responses against the OpenAPI document: the status must be documented, required headers must be present, and the body must
 //! match the schema.
 #![allow(dead_code, reason = "each test program uses only some of the items")]
 
@@ -27,7 +27,7 @@ impl Description {
         Self { document, validators }
     }
 
-    /// Asserts that the status, headers and body of a response match the description.
+    /// Asserts that the status, headers and body of a response match the OpenAPI document.
     #[track_caller]
     pub fn check(&self, method: &str, path: &str, got: &Got) {
         let Self { document, validators } = self;
@@ -122,7 +122,7 @@ pub fn operations(document: &Value) -> Vec<(String, String, Value)> {
     each.collect()
 }
 
-/// Returns the path in the description that matches a request's path. A literal segment takes precedence over `{id}`.
+/// Returns the OpenAPI path template that matches a request path. A literal segment takes precedence over `{id}`.
 fn described_path(document: &Value, path: &str) -> Option<String> {
     let asked: Vec<&str> = path.split('/').collect();
     let matches = |described: &str| {

@@ -16,7 +16,7 @@ pub fn id(text: &str) -> Id {
 pub struct FakeKitchen {
     pub id: Id,
     pub series: Id,
-    /// The kitchen's own clock, in milliseconds. It differs widely from all other clocks.
+    /// The kitchen's local clock, in milliseconds. It has a large offset from all other clocks.
     pub clock: u64,
     /// Wall-clock time that the kitchen reports, in milliseconds since 1970. It may be wrong.
     pub wall: u64,

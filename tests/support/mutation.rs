@@ -36,8 +36,8 @@ const NUMBERS: [&str; 12] = [
     "0.1234567890123456789",
 ];
 
-/// The first bytes of nested values in JSON, TOML and MessagePack. The last three declare a length of four billion bytes, elements or pairs, but
-/// contain none of them.
+/// Prefixes that open a nested value in JSON, TOML or MessagePack. The last three declare four billion bytes, elements or pairs, but contain no
+/// data.
 const OPENINGS: [&[u8]; 9] = [
     b"[",
     b"{\"a\":",
@@ -67,7 +67,7 @@ fn mutation() -> impl Strategy<Value = Mutation> {
     ]
 }
 
-/// Generates an element of the corpus with up to four mutations or, in one out of ten cases, arbitrary bytes.
+/// Generates a corpus entry with up to four mutations. One case in ten is arbitrary bytes instead.
 pub fn mutated(corpus: Vec<Vec<u8>>) -> impl Strategy<Value = Vec<u8>> {
     let mutations = prop::collection::vec(mutation(), 0..5);
     let valid = (any::<Index>(), mutations).prop_map(move |(which, mutations)| {
@@ -149,7 +149,7 @@ pub fn survives<T, E: Display>(
     Ok(())
 }
 
-/// Checks that an error message is neither almost empty nor extremely long.
+/// Checks that an error message has a reasonable length.
 pub fn says_what_is_wrong(error: &str) -> TestCaseResult {
     prop_assert!(error.trim().len() >= 8, "the error message is too short: {error:?}");
     prop_assert!(error.len() < 50_000, "the error message is too long: {} bytes", error.len());

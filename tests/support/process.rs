@@ -27,7 +27,7 @@ pub fn brigade(args: &[&str]) -> Command {
     command
 }
 
-/// Returns a loopback address that only this test program uses.
+/// Returns a loopback address reserved for this test binary.
 pub fn free_address() -> String {
     Claim::for_good().expect("loopback has free ports").to_string()
 }
@@ -152,7 +152,7 @@ impl Node {
     }
 }
 
-/// Removes JSON members whose values change over time.
+/// Removes time-dependent JSON fields.
 fn without_ages(value: Value) -> Value {
     match value {
         Value::Object(members) => {
@@ -309,7 +309,7 @@ impl Kitchen {
         self.get("/v1/cluster").body["tenure"]["payloads_refused"].as_u64().expect("the response contains the counter")
     }
 
-    /// Returns the state that a refused request must not change.
+    /// Returns a snapshot of the state, for checking that a refused request had no effect.
     pub fn state(&self) -> Value {
         let paths = ["/v1/kitchen", "/v1/orders?status=all", "/v1/recipes", "/v1/devices"];
         Value::from_iter(paths.map(|path| without_ages(self.get(path).body)))

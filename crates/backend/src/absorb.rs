@@ -21,14 +21,14 @@ pub struct Absorbed {
     pub row: KitchenRow,
     /// Orders that changed.
     pub changed: BTreeSet<Id>,
-    /// Orders that the outcomes mention, with their assignment numbers.
+    /// Orders referenced by the outcomes, with their assignment numbers.
     pub mentioned: BTreeSet<Held>,
     /// True if the keeper should run now, because an order was returned or a kitchen may now be able to take a waiting order.
     pub wakes_keeper: bool,
 }
 
 impl Absorbed {
-    /// Creates a result without changes.
+    /// Returns a result indicating that nothing changed.
     pub fn unchanged(row: KitchenRow) -> Self {
         Self { row, changed: BTreeSet::new(), mentioned: BTreeSet::new(), wakes_keeper: false }
     }

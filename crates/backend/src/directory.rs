@@ -79,7 +79,7 @@ impl Directory {
         }
     }
 
-    /// Stores a kitchen's row after it has been read or written. Returns true if the kitchen's state or the size of its menu has changed.
+    /// Caches a kitchen's row. Returns true if the kitchen is new, or if its state or menu size has changed.
     pub fn put(&mut self, row: KitchenRow, now: Now) -> bool {
         let id = row.registration.id.clone();
         self.watch.record_beat(&id, row.beat, row.lease_ms, now.ms);

@@ -149,7 +149,7 @@ impl Backend {
         })
     }
 
-    /// Returns the assignments that the kitchen holds or has reported on, but that are no longer valid.
+    /// Checks the assignments that the kitchen holds or has reported on, and returns the stale ones.
     async fn revoked(
         &self,
         kitchen: &Id,

@@ -202,7 +202,7 @@ impl Backend {
                 continue;
             }
             match kitchen.as_str() {
-                // A new configuration, or a waiting order. The keeper's next round handles both.
+                // The configuration has changed, or an order is waiting. The keeper's next round handles both.
                 "*" | "" => self.0.keeper.notify_one(),
                 kitchen => self.signals().signal_kitchen(kitchen),
             }

@@ -25,13 +25,13 @@ pub struct Options {
     pub ca: Option<PathBuf>,
     /// Database URL: `sqlite://file` or `postgres://user:password@host/name`.
     pub database: String,
-    /// Token of the first operator, for automated installations. Only its hash is stored.
+    /// Initial operator token, for automated installations. Only its hash is stored.
     pub operator_token: Option<String>,
-    /// Assignment lease: how long after its last request a kitchen may start backend orders, 5 s to 1 h.
+    /// Assignment lease duration, 5 s to 1 h. A kitchen may start backend orders for this long after its last request.
     pub lease_ms: Millis,
     /// Safety margin between the end of a lease and the reassignment of the orders: 1 s to 10 min.
     pub margin_ms: Millis,
-    /// A kitchen that is silent for this long gets no new orders: 2 s to 10 min.
+    /// A kitchen that is silent for this long gets no new orders. Range: 2 s to 10 min.
     pub unreachable_ms: Millis,
     /// New orders are rejected if they are expected to miss the promised time by more than this.
     pub late_ms_max: Millis,
@@ -112,8 +112,8 @@ impl Options {
         self.database.starts_with("postgres:") || self.database.starts_with("postgresql:")
     }
 
-    /// Returns the longest time that an exchange may wait for instructions. It must be short enough for the kitchen to stay reachable and
-    /// to renew its lease in time.
+    /// Returns the maximum long-poll duration for an exchange. It must be short enough for the kitchen to stay reachable and to renew its
+    /// lease in time.
     pub fn wait_ms_max(&self) -> Millis {
         30_000.min(self.unreachable_ms / 2).min(self.lease_ms / 3)
     }

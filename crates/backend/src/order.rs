@@ -23,7 +23,7 @@ pub struct Standing {
     pub kitchen: Option<Id>,
     /// Number of times that the order has been assigned to a kitchen. It also identifies the current assignment.
     pub assignment: u64,
-    /// True if the client cancelled the order when the kitchen might already have started it.
+    /// True if the client requested cancellation, but the kitchen may already have started the order.
     pub cancel_requested: bool,
 }
 
@@ -39,7 +39,7 @@ pub enum Input {
         /// Kitchen that gets the order.
         to: Id,
     },
-    /// A kitchen reports progress under an assignment number.
+    /// A kitchen reports progress on the given assignment.
     News(Id, u64, Progress),
     /// The client cancels the order.
     Cancel,

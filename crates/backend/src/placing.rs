@@ -28,7 +28,7 @@ pub enum PlaceError {
     /// No kitchen can deliver the order in time.
     #[error("every kitchen would be too late: the order could arrive in {} s at the earliest. Allow more time, or try again later", earliest_ms / 1_000)]
     TooLate {
-        /// Earliest possible arrival at the client, in milliseconds from now.
+        /// Earliest possible delivery time, in milliseconds from now.
         earliest_ms: Millis,
     },
     /// A database operation failed.
@@ -168,7 +168,7 @@ impl Backend {
         }))
     }
 
-    /// Wakes the requests that are waiting for changes to this order or for instructions to these kitchens.
+    /// Wakes any requests waiting on `order` or `kitchens`.
     pub(super) fn signal_change(&self, order: &Id, kitchens: [Option<&Id>; 2]) {
         self.signals().signal_order(order.as_str());
         kitchens.into_iter().flatten().for_each(|kitchen| self.signals().signal_kitchen(kitchen.as_str()));

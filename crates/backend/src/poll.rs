@@ -1,4 +1,5 @@
-//! Poll mode: the backend calls kitchens that can't or must not call it. Only the direction of the connection differs from pull mode.
+//! Poll mode: the backend calls the kitchen. Used when a kitchen is unable or not allowed to call the backend. Only the direction of the
+//! connection differs from pull mode.
 //!
 //! Each kitchen is polled by one backend instance, which holds a claim and renews it every second. If a claim has not been renewed for
 //! `STALE_MS`, measured by the monotonic clock of another instance, that instance takes it over. If two instances polled the same kitchen,
@@ -178,7 +179,7 @@ async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
 }
 
 /// Performs one exchange: fetches the kitchen's request and sends the response. If the backend has no instructions for the kitchen, the
-/// kitchen may delay its request until it has news.
+/// kitchen may delay its request until it has something to report.
 async fn turn(
     backend: &Backend,
     client: &reqwest::Client,

@@ -20,7 +20,7 @@ const NEAR_PCT: u64 = 10;
 const DEGRADED_MS: Millis = 60_000;
 /// Assumed throughput of a kitchen that reports none, in thousandths of a pizza per hour.
 const RATE_UNKNOWN_MILLI: u64 = 60_000;
-/// Maximum number of other kitchens in an explanation.
+/// Maximum number of alternative kitchens listed in an explanation.
 const OTHERS_MAX: usize = 5;
 
 /// An order's requirements.
@@ -32,7 +32,7 @@ pub struct Wanted<'a> {
     pub promise_ms: Millis,
     /// Maximum acceptable lateness, in milliseconds. The order is rejected if it would exceed this. None means no limit.
     pub late_ms_max: Option<Millis>,
-    /// Kitchen that has just returned the order; it is excluded.
+    /// Kitchen to exclude because it has just returned the order.
     pub returned_by: Option<&'a Id>,
 }
 

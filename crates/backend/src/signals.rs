@@ -1,6 +1,6 @@
 //! Wakes tasks waiting for changes to a kitchen or an order. A signal carries no data: the woken task reads the database.
 //!
-//! A lost signal can delay an order, but the order is not lost. Callers must first subscribe, then read the database, then wait.
+//! A missed signal can delay an order, but never lose it. Callers must first subscribe, then read the database, then wait.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -70,13 +70,13 @@ impl ChangeSignals {
 /// Tracks sequence numbers that may become visible out of order, as they do with concurrent transactions.
 #[derive(Clone, Debug, Default)]
 pub struct Tail {
-    /// All numbers up to this one have been seen or skipped.
+    /// Low watermark: all sequence numbers up to this one have been seen or skipped.
     pub low: u64,
     seen: std::collections::BTreeSet<u64>,
     gap_since_ms: Option<u64>,
 }
 
-/// How long to wait for a missing number, in milliseconds. Its transaction is either still open or has been rolled back.
+/// How long to wait for a missing sequence number, in milliseconds. Its transaction is either still open or has been rolled back.
 const GAP_MS: u64 = 2_000;
 
 impl Tail {

@@ -70,7 +70,7 @@ impl Watch {
         self.seen.iter().filter(|(_, seen)| silent(seen)).map(|(kitchen, _)| kitchen.clone()).collect()
     }
 
-    /// Returns the time since the last contact that this instance has seen, in milliseconds.
+    /// Returns the time since this instance last observed contact from the kitchen, in milliseconds.
     pub fn silent_ms(&self, kitchen: &Id, now_ms: u64) -> Option<u64> {
         self.seen.get(kitchen).map(|seen| now_ms.saturating_sub(seen.since_ms))
     }

@@ -111,7 +111,7 @@ impl AccessControl {
     fn admit(&self, client_id: &str, user: Option<&str>, key: Option<&[u8]>) -> Result<String, &'static str> {
         let user = user.ok_or("it sent no user name")?;
         let key = key.ok_or("it sent no key")?;
-        // In a topic pattern, these characters could give the user access to other topics. mosquitto rejects them too.
+        // When substituted into a topic pattern, these characters could give the user access to other topics. mosquitto rejects them too.
         if user.contains(['+', '#', '/']) {
             return Err("its user name contains +, # or /");
         }
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn acl_change_disconnects_all_clients_unless_invalid() {
+    fn only_valid_acl_change_disconnects_all_clients() {
         let fixture = Fixture::new(&line("robot1", "one"));
         assert!(fixture.admits("c", Some("robot1"), Some("one")));
         fixture.write("acl", "pattern deny k/%u/facts\n");

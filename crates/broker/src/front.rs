@@ -19,10 +19,10 @@ use brigade_net::tls::Acceptor;
 /// Timeout for a TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(5);
 
-/// How long one direction stays open after the other has closed, so that the last messages still arrive.
+/// Grace period for a half-closed connection to deliver in-flight messages.
 const CLOSE_DELAY: Duration = Duration::from_secs(2);
 
-/// Maximum number of connections, including those whose handshake is not complete. This limits memory use.
+/// Maximum number of connections, including pending handshakes. This limits memory use.
 const CONNECTIONS_MAX: usize = 2_048;
 
 /// Accepts and forwards connections until this future is dropped.
@@ -66,8 +66,8 @@ async fn forward_connection(stream: TcpStream, acceptor: Acceptor, inside: Socke
         to_outside.shutdown().await.and(carried.map(drop))
     };
     tokio::pin!(inwards, outwards);
-    // A client that has lost its network never closes its side, so the second direction has a timeout. Closing both at the same
-    // time would lose the last messages.
+    // When one direction closes, let the other drain so that in-flight messages are not lost. The timeout is needed because a
+    // client that has lost connectivity never closes its side.
     tokio::select! {
         ended = &mut inwards => timeout(CLOSE_DELAY, outwards).await.map_or(ended, |also| also),
         ended = &mut outwards => timeout(CLOSE_DELAY, inwards).await.map_or(ended, |also| also),

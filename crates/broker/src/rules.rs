@@ -1,4 +1,5 @@
-//! Permissions to publish and subscribe, in the subset of mosquitto's ACL format that `brigade ctl devices enrol` writes.
+//! Parses and checks publish and subscribe permissions. Supports the subset of mosquitto's ACL format that `brigade ctl devices enrol`
+//! writes.
 //!
 //! The supported lines are `user NAME`, `topic [read|write|readwrite] TOPIC` for the user above it, and `pattern …`, in which `%u` stands
 //! for the user's name. Any other line is an error, because an ignored rule could have been meant to deny access. Everything that is not
@@ -20,7 +21,7 @@ struct Rule {
 }
 
 impl Rules {
-    /// Parses a rules file. An error starts with the number of the invalid line.
+    /// Parses a rules file. Error messages start with the line number.
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut rules = Vec::new();
         let mut user = None;

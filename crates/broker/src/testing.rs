@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use super::{Broker, Options};
 use brigade_net::loopback::Claim;
 
-/// Common paths of the mosquitto program. The Debian package uses the first one.
+/// Common locations of the mosquitto binary. The Debian package uses the first one.
 const MOSQUITTO_PATHS: [&str; 3] = ["/usr/sbin/mosquitto", "/usr/local/sbin/mosquitto", "/usr/bin/mosquitto"];
 
 /// A running mosquitto process. Dropping it stops the process.

@@ -39,8 +39,7 @@ pub use check::INCARNATION_MAX;
 pub use embedded_access::EmbeddedAccess;
 pub use error::Error;
 
-/// Environment variables with the prefix `BRIGADE_` that are not configuration keys. `brigade ctl` and the tests use
-/// them.
+/// `BRIGADE_*` environment variables that are used by `brigade ctl` and the tests, and are not configuration keys.
 const NON_CONFIG_KEYS: [&str; 10] = [
     "actor",
     "api",
@@ -88,11 +87,11 @@ pub struct Config {
     /// a restore, or when a new cluster takes over existing devices.
     #[serde(default = "one")]
     pub incarnation: u32,
-    /// Newest rules version that this node may use. Set it to postpone the part of an upgrade that can't be undone.
-    /// None: the newest version that this program supports.
+    /// Highest rules version that this node may use. Set it to postpone the irreversible part of an upgrade. Defaults
+    /// to the newest version that this release supports.
     #[serde(default)]
     pub rules_max: Option<u32>,
-    /// File in which this node records its actions, for tests. None: nothing is recorded.
+    /// History file that records this node's actions, for tests. None disables recording.
     #[serde(default)]
     pub history: Option<PathBuf>,
     /// The main backend. None: the kitchen accepts only local orders.
@@ -127,10 +126,10 @@ pub struct Config {
     /// Settings for a new kitchen. Use the API to change them later.
     #[serde(default)]
     pub settings: Settings,
-    /// Destination for traces of orders. None: no traces are recorded.
+    /// Where to export order traces. None disables tracing.
     #[serde(default)]
     pub traces: Option<traces::Options>,
-    /// Format and filter of the logs.
+    /// Log format and filter.
     #[serde(default)]
     pub log: telemetry::Options,
 }
@@ -139,7 +138,7 @@ pub struct Config {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
-    /// ID of the node. Never reuse it with another disk.
+    /// Node ID. Never reuse an ID with a different disk.
     pub id: NodeId,
     /// Address at which other replicas reach this node: `host:port`.
     pub peer: String,
@@ -200,8 +199,8 @@ pub struct TlsConfig {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct MenuConfig {
-    /// Speed-up factor for device work and food deadlines, for demos and tests. For example, 20 makes them 20 times as
-    /// fast as in the recipes. Nothing else is scaled.
+    /// Speed-up factor for demos and tests. For example, 20 divides the recipes' task durations and food deadlines by
+    /// 20. Nothing else is scaled.
     pub speed: u64,
     /// Recipes. If empty, the built-in menu is used.
     pub recipes: Vec<Recipe>,
@@ -239,8 +238,8 @@ impl Config {
     /// messages.
     pub fn parse(path: &Path, text: &str) -> Result<Self, Error> {
         toml::from_str::<toml::Table>(text).map_err(|why| error::syntax(path, text, &why))?;
-        // Variables such as BRIGADE_BACKEND_LEASE_MS configure the main backend. The variables for this configuration
-        // have two underscores, as in BRIGADE_BACKEND__URLS.
+        // Variables such as BRIGADE_BACKEND_LEASE_MS belong to the main backend. The controller's own backend settings
+        // use a double underscore, as in BRIGADE_BACKEND__URLS.
         let environment = Env::prefixed("BRIGADE_").split("__").ignore(&NON_CONFIG_KEYS);
         let environment = environment.filter(|key| !key.as_str().to_ascii_lowercase().starts_with("backend_"));
         let figment = Figment::from(Toml::string(text)).merge(environment);
@@ -257,7 +256,7 @@ impl Config {
         check::faults(self)
     }
 
-    /// Returns notes on valid settings that should be reviewed before a site goes live.
+    /// Returns notes on settings that are valid but should be reviewed before going live.
     pub fn notes(&self) -> Vec<String> {
         check::notes(self)
     }
@@ -357,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn error_names_unknown_key() {
+    fn unknown_key_is_named_in_error() {
         let error = read(&format!("{GOOD}\nheartbeat = 5")).unwrap_err().to_string();
         assert!(error.contains("heartbeat"), "{error}");
         let error = read(&format!("{GOOD}\n[raft]\nheart_ms = 5")).unwrap_err().to_string();
@@ -395,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn error_names_missing_or_mistyped_key() {
+    fn missing_or_mistyped_key_is_named_in_error() {
         let error = read(&GOOD.replace("node = 1", "node = \"one\"")).unwrap_err().to_string();
         assert!(error.contains("\"node\" is string \"one\""), "{error}");
         let error = read(&GOOD.replace("node = 1", "")).unwrap_err().to_string();

@@ -19,7 +19,7 @@ use brigade_protocol::{Conn, DeviceId, Id, Leaf, Message, Millis, Topic, device_
 const POLL_MS: Millis = 20;
 /// Maximum reconnect backoff. The delay is randomized, so that a kitchen's devices don't all reconnect at once.
 const BACK_OFF_MS_MAX: Millis = 1_000;
-/// Maximum number of known brokers: the configured ones, and those that the controller in charge announces.
+/// Maximum number of known brokers, whether configured or announced by the controller in charge.
 const BROKERS_MAX: usize = 16;
 /// Timeout for publishing the offline message and closing the connection.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);

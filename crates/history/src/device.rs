@@ -52,7 +52,7 @@ pub struct DeviceFact {
     /// Time when the device decided to start the task, in milliseconds (event `started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at_ms: Option<u64>,
-    /// Grace period for starting a task with an `after` condition once its lease expires, in milliseconds (event `started`).
+    /// How long a task with an `after` condition may still start once its lease has expired, in milliseconds (event `started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub grace_ms: Option<u64>,
 }
@@ -63,7 +63,7 @@ impl DeviceFact {
         Self { device: device.to_string(), event: event.to_owned(), ..Self::default() }
     }
 
-    /// Returns true if this fact means that the pizza must not be eaten.
+    /// Returns true if this fact marks the pizza as unfit to eat.
     pub fn is_unfit(&self) -> bool {
         matches!(self.event.as_str(), "burnt" | "dropped" | "rejected")
     }

@@ -223,7 +223,7 @@ pub struct BackendFact {
     pub t_ms: u64,
     /// Name of the backend.
     pub backend: String,
-    /// Identifies the series in which the outcomes are numbered.
+    /// ID of the outcome series. Sequence numbers are scoped to a series.
     pub series: String,
     /// Sequence number of the first outcome in the request, or of the next outcome if the request has none.
     pub first: u64,

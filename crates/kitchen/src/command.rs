@@ -24,13 +24,13 @@ pub struct Entry {
     pub wall: u64,
     /// Epoch of the tenure in which the command was proposed. None for requests from clients and operators.
     pub epoch: Option<Epoch>,
-    /// The API caller and the reason that they gave, for the audit log. No decision depends on them.
+    /// API caller and stated reason. Used only for the audit log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub asked: Option<AuditContext>,
     pub command: Command,
 }
 
-/// Upper limit for the promised time of an order: one day.
+/// Maximum lead time that can be promised for an order: one day.
 pub const PROMISE_MS_MAX: Millis = 24 * 3_600_000;
 
 /// A command to the kitchen. Commands marked "Tenure" are accepted only with the current epoch.
@@ -104,7 +104,7 @@ pub enum Command {
     /// Revokes an API token.
     RevokeToken {
         token: TokenId,
-        /// True if the last admin token may be revoked, because the configuration contains another one.
+        /// Allows revoking the last admin token. Set when the configuration provides another one.
         even_last: bool,
         /// Person or program that revokes the token.
         actor: String,
@@ -128,7 +128,7 @@ pub enum Command {
         node: NodeId,
         /// Incarnation of the cluster. It increases with each bootstrap or restore.
         incarnation: u32,
-        /// False if no node measured the time since the last entry.
+        /// False if the time elapsed since the last entry is unknown.
         gap_measured: bool,
         /// Name of the kitchen, for its records. Empty in entries from earlier releases.
         #[serde(default)]
@@ -138,7 +138,7 @@ pub enum Command {
     RaiseRules { to: Rules },
     /// Tenure: sets the maximum duration of a bake, as configured on the node in charge. Since rules version 3.
     LimitBakes {
-        /// Longest bake, in milliseconds.
+        /// Maximum bake time, in milliseconds.
         bake_ms_max: Millis,
     },
     /// Tenure: records the facts that a device declares about itself.
@@ -148,7 +148,7 @@ pub enum Command {
         boot: u64,
         facts: Facts,
     },
-    /// Tenure: records a device's report of its state.
+    /// Tenure: records a state report from a device.
     RecordReport { device: DeviceId, report: Report },
     /// Tenure: records a change in the monitor's assessment of a device.
     JudgeDevice {
@@ -175,7 +175,7 @@ pub struct NewOrder {
     pub items: Vec<RecipeId>,
     /// Orders with a higher priority go first. 0 is normal.
     pub priority: i8,
-    /// Time until the order must be ready, in milliseconds. If None, the site's default applies.
+    /// Promised completion time, in milliseconds from now. If None, the site's default applies.
     pub promise_ms: Option<Millis>,
 }
 

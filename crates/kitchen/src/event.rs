@@ -51,7 +51,7 @@ pub enum Event {
         /// SUCCEEDED, or the reason for the failure.
         outcome: String,
     },
-    /// A pizza continued without a verdict on a step.
+    /// A pizza moved on to its next step without an inspection verdict.
     Unverified { pizza: PizzaId, step: String },
     /// A device announced itself.
     DeviceAnnounced { device: DeviceId },
@@ -69,7 +69,7 @@ pub enum Event {
         /// Number of failures within the failure window.
         failures: u32,
     },
-    /// An incident was raised: a person must make a decision.
+    /// An incident was raised and needs an operator's decision.
     IncidentRaised {
         /// Incident ID.
         incident: u64,

@@ -100,7 +100,7 @@ pub struct Meta {
     /// Start of the current outage. None while the kitchen can cook.
     #[serde(default)]
     pub out_of_order_since: Option<Millis>,
-    /// Longest start lease that earlier settings allowed. A device may still hold a lease of that length.
+    /// Longest start lease allowed by any previous settings. A device may still hold a lease of that length.
     #[serde(default)]
     pub lease_ms_max: Millis,
     /// Number of open pizzas.
@@ -114,8 +114,8 @@ pub struct Meta {
     /// The kitchen's view of the main backend.
     #[serde(default)]
     pub backend: BackendStanding,
-    /// Wall-clock time at which a node first took charge of this kitchen. The backend uses it to recognize when the outcome
-    /// numbers start again from 1.
+    /// Wall-clock time at which a node first took charge of this kitchen. The backend uses it to detect that outcome numbering
+    /// has restarted from 1.
     #[serde(default)]
     pub born_wall: u64,
     /// Sequence number of the last outcome in the feed.

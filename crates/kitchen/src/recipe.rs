@@ -46,10 +46,10 @@ pub struct Recipe {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Gates {
-    /// After the preparation, before the oven.
+    /// After preparation, before baking.
     #[serde(default)]
     pub prep: Gate,
-    /// After the oven, before slicing.
+    /// After baking, before slicing.
     #[serde(default)]
     pub bake: Gate,
     /// After packing.
@@ -66,7 +66,7 @@ pub enum Gate {
     None,
     /// A camera inspects the step. Without a verdict, the pizza continues and is marked as unverified.
     Wanted,
-    /// A camera inspects the step. Without a verdict, a person decides.
+    /// A camera inspects the step. Without a verdict, a manual inspection is required.
     Required,
 }
 
@@ -188,9 +188,9 @@ pub struct Settings {
     pub shelves: BTreeMap<DeviceId, u8>,
     /// Reordering window. To keep the ovens busy, a pizza may overtake one that is due up to this much earlier.
     pub overtake_ms: Millis,
-    /// Default promised time for an order, counted from its acceptance.
+    /// Default lead time promised for an order, measured from when it is accepted.
     pub promise_ms: Millis,
-    /// An order is refused if it is expected to be ready more than this long after its promised time.
+    /// Maximum expected lateness. An order that would miss its promised time by more than this is refused.
     pub admit_late_ms: Millis,
     /// Maximum number of pizzas in an order.
     pub pizzas_per_order_max: u32,

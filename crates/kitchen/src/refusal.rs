@@ -15,7 +15,7 @@ pub enum Refusal {
     /// The order contains a recipe that is not on the menu.
     #[error("recipe {recipe} is not on the menu: see /v1/recipes")]
     UnknownRecipe { recipe: RecipeId },
-    /// Another order with different content already has this ID.
+    /// The ID is already in use by an order with different content.
     #[error("order {order} exists with another content: use a new id for a new order")]
     IdempotencyKeyReused { order: OrderId },
     /// No open or archived order has this ID.
@@ -50,7 +50,7 @@ pub enum Refusal {
         /// Suggestion for the caller.
         hint: String,
     },
-    /// The device was adopted as one kind of device, but now declares that it is another kind.
+    /// The device now declares a different kind than when it was adopted.
     #[error(
         "device {device} was adopted as {adopted} and now says {claimed}: retire it first, or give the new one an id of its own"
     )]
@@ -93,7 +93,7 @@ pub enum Refusal {
     /// No token has this ID.
     #[error("there is no token {token}: see /v1/tokens")]
     UnknownToken { token: TokenId },
-    /// Another token with different content already has this ID.
+    /// The ID is already in use by a different token.
     #[error("token {token} exists with another content: use a new id for a new token")]
     TokenKeyReused { token: TokenId },
     /// This is the last admin token that never expires. Revoking it could lock out all administrators.

@@ -43,7 +43,7 @@ impl Client {
         Ok(Self { publisher: Publisher { client, connected }, events: Events::new(receiver, task) })
     }
 
-    /// Sends the queued messages and disconnects, so that the broker does not publish the will. Takes at most twice as long as `timeout`.
+    /// Sends the queued messages and disconnects, so that the broker does not publish the will. Takes at most `2 * timeout`.
     pub async fn close(mut self, timeout: Duration) {
         if self.publisher.client.disconnect_with_timeout(timeout).await.is_ok() {
             let _ = tokio::time::timeout(timeout, async { while self.events.next().await.is_some() {} }).await;

@@ -1,4 +1,4 @@
-//! Events of one connection, and the task that drives the connection. The task ends at the first error and never reconnects.
+//! The background task that drives a connection and emits its events. It ends at the first error and never reconnects.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

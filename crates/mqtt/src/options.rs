@@ -26,15 +26,13 @@ pub struct Options {
     /// Keep-alive interval, which the client uses to detect a dead connection. The broker disconnects a client that is silent for 1.5
     /// times this interval.
     pub keep_alive: Duration,
-    /// Timeout for connecting.
     pub connect_timeout: Duration,
     /// State that the broker keeps for this client between connections.
     pub session: Session,
     /// How received messages are acknowledged.
     pub acks: Acks,
-    /// Maximum number of messages in the send queue, and of events in the event queue. If the send queue is full, publishing fails. If the
-    /// event queue is full, the connection stops reading, so that a slow reader applies backpressure to the broker instead of using up
-    /// memory.
+    /// Capacity of both the send queue and the event queue. If the send queue is full, publishing fails. If the event queue is full, the
+    /// connection stops reading, so that a slow reader applies backpressure to the broker instead of using up memory.
     pub capacity: usize,
 }
 
@@ -96,16 +94,16 @@ impl From<u8> for Qos {
 /// State that the broker keeps between connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Session {
-    /// No state.
+    /// The broker keeps no state.
     Clean,
-    /// Subscriptions, and messages that arrive while the client is not connected.
+    /// The broker keeps subscriptions, and queues messages while the client is offline.
     Resume {
         /// How long the broker keeps the session after a disconnect.
         expiry: Duration,
     },
 }
 
-/// How messages with quality of service 1 are acknowledged.
+/// How QoS 1 messages are acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Acks {
     /// The client acknowledges messages as soon as they arrive.

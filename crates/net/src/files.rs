@@ -13,7 +13,7 @@ pub const PUBLIC: u32 = 0o644;
 /// Replaces or creates a file. The mode is set before any content is written.
 pub fn replace(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<()> {
     let new = path.with_added_extension("new");
-    // An earlier call that was interrupted may have left this file behind, with a different mode.
+    // An interrupted call may have left this file behind with a different mode.
     match fs::remove_file(&new) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -30,7 +30,7 @@ pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
     sync_directory(to.parent().filter(|directory| !directory.as_os_str().is_empty()).unwrap_or(Path::new(".")))
 }
 
-/// Syncs a directory, which makes creating, renaming and removing its files durable.
+/// Syncs a directory, so that file creations, renames and deletions in it are durable.
 pub fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }

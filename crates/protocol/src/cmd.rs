@@ -117,7 +117,7 @@ pub enum After {
 }
 
 impl After {
-    /// Returns the condition that slot `lane` has been loaded.
+    /// Creates a condition that waits for slot `lane` to be loaded.
     pub fn loaded(lane: Lane) -> Self {
         Self::Event { ev: Event::Loaded, lane }
     }

@@ -50,6 +50,6 @@ pub struct Leader {
 pub enum LeaderState {
     /// In charge.
     Up,
-    /// Stopped, or handing over. Devices use only the epoch of such a message.
+    /// Stopped or handing over. Devices ignore everything in a DOWN message except the epoch.
     Down,
 }

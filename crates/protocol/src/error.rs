@@ -1,4 +1,4 @@
-//! Errors from parsing topics and payloads. Callers count the errors for each sender; this crate does not log them.
+//! Errors from parsing topics and payloads. This crate does not log them; callers count them per sender.
 
 use super::topic::Leaf;
 

@@ -1,4 +1,4 @@
-//! The protocol between a kitchen and the main backend: one request and one response, whichever side opens the connection.
+//! The protocol between a kitchen and the main backend. Each exchange is one request and one response, regardless of which side connects.
 //!
 //! The kitchen's `ExchangeRequest` lists the orders it holds, their outcomes and its status. The backend's `ExchangeAnswer` lists new
 //! assignments, revoked orders and acknowledged positions. In pull mode, the kitchen POSTs the request and receives the response. In poll
@@ -28,7 +28,7 @@ pub const EXCHANGE_ITEMS_MAX: usize = 500;
 pub struct ExchangeRequest {
     /// Protocol version: 1.
     pub v: u8,
-    /// Identifies the series in which `outcomes` are numbered. It changes when the kitchen's state is recreated or restored from a backup.
+    /// ID of the numbering series for `outcomes`. It changes when the kitchen's state is recreated or restored from a backup.
     pub series: Id,
     /// Time on the kitchen's clock when the request was written, in milliseconds. The backend returns it unchanged and does not interpret
     /// it.
@@ -39,7 +39,7 @@ pub struct ExchangeRequest {
     pub held: Vec<Held>,
     /// Sequence number of the first unacknowledged outcome, or of the next outcome if none are pending.
     pub first: u64,
-    /// Unacknowledged outcomes, starting with number `first`, without gaps; at most 500.
+    /// Unacknowledged outcomes, numbered consecutively from `first`; at most 500.
     #[serde(default)]
     pub outcomes: Vec<Outcome>,
     /// Kitchen status. Omitted if it is unchanged and was sent recently.
@@ -48,7 +48,7 @@ pub struct ExchangeRequest {
     /// Log lines, oldest first; at most 500.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub logs: Vec<LogLine>,
-    /// Version of the backend's configuration that the kitchen uses; 0 if it has none yet.
+    /// Version of the backend configuration currently applied in the kitchen; 0 if none.
     #[serde(default)]
     pub configuration: u64,
     /// Reason for rejecting part of the configuration, if any.
@@ -116,8 +116,8 @@ pub enum News {
 pub enum Progress {
     /// The kitchen has stored the order.
     Accepted,
-    /// The kitchen is about to start the order, and is waiting for the backend to acknowledge this. Once the backend has done so, it can't
-    /// move the order to another kitchen.
+    /// The kitchen is waiting for the backend's acknowledgement before starting the order. Once acknowledged, the order can't be moved to
+    /// another kitchen.
     Starting,
     /// At least one pizza has been started.
     InProgress,
@@ -244,13 +244,13 @@ pub struct ExchangeAnswer {
     /// Orders assigned to the kitchen that were missing from the request's `held`.
     #[serde(default)]
     pub assignments: Vec<Assignment>,
-    /// Orders from the request that are no longer assigned to the kitchen under that assignment number. The kitchen must not start them.
+    /// Orders in the request whose assignment is no longer valid. The kitchen must not start them.
     #[serde(default)]
     pub revoked: Vec<Held>,
     /// Orders that clients have cancelled, but that the kitchen may already have started.
     #[serde(default)]
     pub cancellations: Vec<Cancellation>,
-    /// Recipes and settings. Sent only if the kitchen uses an older version of them.
+    /// Recipes and settings. Sent only if the kitchen's version is out of date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration: Option<Configuration>,
 }

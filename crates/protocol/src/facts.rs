@@ -19,7 +19,7 @@ pub struct Facts {
     /// Kitchen zone in which the device is located. A HOLD can apply to a single zone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zone: Option<Id>,
-    /// Numbers of the device's grippers, slots or camera views.
+    /// Lane numbers of the device's grippers, slots or camera views.
     pub lanes: Vec<Lane>,
     /// Actions that the device supports.
     pub actions: Vec<ActionFacts>,
@@ -72,6 +72,6 @@ pub enum CancelClass {
     Always,
     /// Only before it starts.
     UntilStart,
-    /// Only before it starts, as with UNTIL_START. In addition, the device guarantees to finish the action once it has started.
+    /// Like UNTIL_START, but the device also guarantees that a started action runs to completion.
     Never,
 }

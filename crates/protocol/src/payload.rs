@@ -1,4 +1,4 @@
-//! Encodes and decodes payloads: JSON with a version field, and with a size limit for each message type.
+//! Encodes and decodes versioned JSON payloads, enforcing a size limit per message type.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,8 @@ pub trait Payload: Serialize + DeserializeOwned {
     const LEAF: Leaf;
     /// Maximum size that a receiver accepts, in bytes.
     const BYTES_MAX: usize;
-    /// Whether the payload has a `v` field. Heartbeats and leases don't, to keep them small: they are sent every second.
+    /// Whether the payload has a `v` field. Heartbeats and leases omit it to save space, because they are sent every
+    /// second.
     const VERSIONED: bool = true;
 }
 

@@ -16,7 +16,7 @@ const DETAIL_LENGTH_MAX: usize = 200;
 /// Plausible temperatures in a kitchen, in tenths of a degree Celsius: from a deep freezer to hotter than any oven.
 const TEMPERATURES_DC: std::ops::RangeInclusive<i32> = -500..=10_000;
 
-/// `state`: the condition, tasks and content of a device. A task is listed until it has ended and the controller has acknowledged this.
+/// `state`: a device's condition, tasks and contents. A task stays listed until the controller acknowledges its result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct State {
     /// Boot ID, chosen at random at power-up.
@@ -82,8 +82,8 @@ pub struct TaskLine {
     /// Human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
-    /// Temperature measured by a completed task, in tenths of a degree Celsius: an oven's mean over the bake (the mean of OPC 30200's
-    /// ActualTemperature), or the reading from a robot's probe. It is used only for the food-safety record.
+    /// Temperature measured during a completed task, in tenths of a degree Celsius. Ovens report the mean ActualTemperature (OPC 30200)
+    /// over the bake; robots report their probe reading. Used only for the food-safety record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
     /// Time when the task began, in milliseconds since power-up (the same clock as `hb.up`). If a bake is reported late, this time
@@ -134,13 +134,13 @@ pub enum Level {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reported {
     pub report: Report,
-    /// Number of tasks that were omitted because the kitchen did not assign their IDs.
+    /// Number of tasks omitted because their IDs were not issued by the kitchen.
     pub foreign_tasks: usize,
 }
 
 impl State {
-    /// Converts the state to the form that the kitchen records. Tasks whose IDs the kitchen did not assign are omitted and counted. Pizzas
-    /// with such IDs become `Content::Unknown`.
+    /// Converts the state to the kitchen's report format. Tasks with foreign IDs (not issued by the kitchen) are omitted and counted.
+    /// Pizzas with foreign IDs become `Content::Unknown`.
     pub fn to_report(&self) -> Reported {
         let tasks: Vec<TaskReport> = self.tasks.iter().filter_map(TaskLine::to_report).collect();
         let foreign_tasks = self.tasks.len() - tasks.len();
@@ -176,8 +176,8 @@ impl TaskLine {
             state: self.st,
             code: shortened(&self.code, CODE_LENGTH_MAX),
             detail: shortened(&self.detail, DETAIL_LENGTH_MAX),
-            // A broken sensor must not interrupt production, so an implausible temperature is dropped and the report is accepted. The
-            // food-safety record must not contain such values.
+            // Drop implausible temperatures to keep them out of the food-safety record. Accept the rest of the report, because a broken
+            // sensor must not halt production.
             temp_dc: self.temp_dc.filter(|dc| self.st.is_over() && TEMPERATURES_DC.contains(dc)),
             ages: None,
         })

@@ -51,7 +51,8 @@ impl Leaf {
         }
     }
 
-    /// Returns the MQTT quality of service. Late heartbeats and leases are useless, so they use 0; all others use 1 (at least once).
+    /// Returns the MQTT QoS level: 0 for heartbeats and leases, which are useless if late, and 1 (at least once) for everything
+    /// else.
     pub fn qos(self) -> u8 {
         match self {
             Self::Hb | Self::Lease => 0,

@@ -15,7 +15,7 @@ use super::store::{ARCHIVE, Store};
 /// A row of the archive: key and value.
 pub type ArchiveRow = (Vec<u8>, Vec<u8>);
 
-/// The archive as seen by entries that are being applied: the rows in the database, overlaid with the changes of the current batch.
+/// View of the archive used while applying entries. Overlays the current batch's changes on the stored rows.
 pub(crate) struct Overlay<'a> {
     store: &'a Store,
     rows: BTreeMap<Vec<u8>, Option<Vec<u8>>>,

@@ -11,9 +11,9 @@
 //! does not jump forward when a follower takes charge. After such a jump, the kitchen could wrongly conclude that an
 //! attempt is over.
 //!
-//! Time is "measured without interruption" as long as at least one running replica knows the current time. After an
-//! outage of all replicas, its length is unknown, so time continues from the last entry. This module makes no decisions,
-//! and never reads the wall clock.
+//! Time is "measured without interruption" as long as at least one running replica knows the current time. If all
+//! replicas go down, the downtime is unknown, so time resumes from the last entry. This module makes no decisions, and
+//! never reads the wall clock.
 
 use std::time::{Duration, Instant};
 
@@ -46,8 +46,8 @@ impl Anchor {
     }
 }
 
-/// An entry can set a clock back only if the clock was last set more than this many milliseconds ago. A recently set
-/// clock is more accurate than the time in an entry, which may have been delayed.
+/// After a clock is set, ordinary entries can't set it back for this many milliseconds. A recently set clock is more
+/// accurate than the time in an entry, which may have been delayed.
 const RECENT_MS: u64 = 5_000;
 
 /// Longest typical message delay, in milliseconds.
@@ -73,7 +73,7 @@ pub enum Stamp {
 #[derive(Clone, Debug)]
 pub struct ReplicatedClock {
     anchor: Anchor,
-    /// True once a leader has sent its time. After that, entries no longer count as proof that time was measured.
+    /// True once a leader has sent its time. From then on, other nodes' entries no longer prove that timekeeping was uninterrupted.
     has_leader_time: bool,
 }
 
@@ -93,7 +93,7 @@ impl ReplicatedClock {
     }
 
     /// Returns true until a leader has sent its time. Leaders running older releases never do, so only their entries
-    /// can prove that time was measured.
+    /// can prove that timekeeping was uninterrupted.
     pub fn relies_on_entries(&self) -> bool {
         !self.has_leader_time
     }
@@ -127,7 +127,7 @@ impl ReplicatedClock {
         self.anchor.measured = measured;
     }
 
-    /// Returns true if this clock's lead over `at` is within the drift bound plus one message delay.
+    /// Returns true if this clock is ahead of `at` by no more than the drift bound plus one message delay.
     fn is_drift(&self, at: Millis, boottime_ms: u64) -> bool {
         let span_ms = boottime_ms.saturating_sub(self.anchor.boottime_ms);
         self.anchor.at_boottime(boottime_ms).saturating_sub(at) <= span_ms / DRIFT + MESSAGE_DELAY_MS
@@ -218,7 +218,7 @@ mod tests {
     #[test]
     fn fast_follower_clock_stays_close_to_leader() {
         let mut clock = clock();
-        // Simulates one hour. This machine's clock runs 1% fast. Entries arrive after 4 to 9 ms. Out of every 100 s, no entries arrive for 30 s.
+        // Simulates one hour. This machine's clock runs 1% fast. Entries arrive after 4 to 9 ms. Every 100 s, they pause for 30 s.
         for second in (1..=3_600u64).filter(|second| second % 100 < 70) {
             let (made, here) = (1_000 + second * 1_000, 5_000 + second * 1_010);
             clock.after_apply(made, true, Stamp::Other, here + 4 + second % 6);
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn stale_takeover_entry_clears_measured_until_next_heartbeat() {
+    fn stale_takeover_entry_clears_measured_flag_until_next_heartbeat() {
         let mut clock = clock();
         clock.leader_sends_its_time();
         clock.follow_leader_time(60_000, 6_000);

@@ -1,9 +1,9 @@
 //! Replaces a leader whose process has died, without waiting for its lease to end.
 //!
-//! Each replica keeps a connection with a pending request to the leader. When the leader's process dies, the operating
-//! system closes its connections immediately. If the leader does not accept a new connection either, its process is
-//! gone. The replicas then stop respecting its lease, and ask for votes one after another. If the whole machine dies,
-//! freezes or is cut off, no connection is closed, and the election timeout detects the failure as usual.
+//! Each replica keeps a long-lived request open to the leader. When the leader's process dies, the operating system
+//! closes its connections immediately. If the leader does not accept a new connection either, its process is gone. The
+//! replicas then stop respecting its lease, and ask for votes one after another. If the whole machine dies, freezes or
+//! is cut off, no connection is closed, and the election timeout detects the failure as usual.
 //!
 //! A false alarm causes at most one election. If only one replica raises it, nothing changes: the others do not vote
 //! for it while they hear from the leader, and the replica follows the leader again when it receives the leader's next
@@ -28,8 +28,8 @@ use super::types::Peer;
 /// Delay before reconnecting to a leader that was unreachable or is shutting down.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
-/// A process is considered alive if it accepts a connection within this time, and then keeps the connection open for
-/// the same time. The operating system still accepts connections to a dying process, but closes them a moment later.
+/// Connect timeout for the liveness probe. The connection must then also stay open for this long. The operating system
+/// still accepts connections to a dying process, but closes them a moment later.
 const ALIVE_LIMIT: Duration = Duration::from_millis(50);
 
 /// Staggers the replicas' vote requests to avoid a split vote. A replica does not wait if it has rejected a candidate whose
@@ -90,8 +90,7 @@ async fn accepts(peer: &Peer) -> bool {
 }
 
 impl RaftNode {
-    /// Called when this node has rejected a candidate whose log is behind this node's log. Ends the pause in
-    /// `replace_dead_leader`, if that method is currently waiting.
+    /// Wakes `replace_dead_leader` if it is waiting for its turn. Called after rejecting a candidate with a stale log.
     pub(super) fn notify_candidate_rejected(&self) {
         self.candidate_rejected().notify_waiters();
     }
@@ -101,7 +100,7 @@ impl RaftNode {
     pub async fn replace_dead_leader(&self, dead: NodeId) {
         tracing::info!("The process of the leader, node {dead}, has ended. Another replica is taking over");
         let Ok(vote) = self.raft().with_raft_state(|state| *state.vote_ref()).await else { return };
-        // This request names another node as the next leader, so its only effect on this node is that the lease ends.
+        // The transfer targets another node, so its only local effect is to expire the lease.
         let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, dead, None)).await;
         let Some(turn) = self.turn_after(dead) else { return };
         tokio::select! {

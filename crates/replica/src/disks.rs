@@ -29,7 +29,7 @@ use super::store::{Store, key};
 use super::types::Vote;
 use super::wire::Refused;
 
-/// Maximum amount by which a request's version number may lag, since requests can arrive out of order.
+/// How far the identity file version in a request may lag behind the highest one seen. Allows for reordered requests.
 const EDITION_LAG_MAX: u64 = 16;
 
 /// The identity that this replica sends to its peers.
@@ -41,8 +41,8 @@ pub(crate) struct DiskIdentity {
     pub edition: Arc<AtomicU64>,
 }
 
-/// The known disks of all replicas. The reference to the database is weak, so that the database can be closed while
-/// connections are still open.
+/// Tracks the disk identity of each replica. Holds only a weak reference to the database, so that the database can be
+/// closed while connections are still open.
 pub(crate) struct Disks {
     own: DiskIdentity,
     store: Weak<Store>,
@@ -82,7 +82,7 @@ impl Disks {
         self.own.edition.load(Ordering::Acquire)
     }
 
-    /// Returns the highest version number seen from a node.
+    /// Returns the highest identity file version seen from `node`.
     pub fn edition_of(&self, node: NodeId) -> u64 {
         self.known().editions.get(&node).copied().unwrap_or(0)
     }
@@ -149,7 +149,7 @@ impl Disks {
         kept.map_err(|_| Refused::Stopped)
     }
 
-    /// Stops this replica if a peer has seen a higher version number from it, because this means that the data directory is an old copy.
+    /// Stops this replica if a peer has seen a newer version of its identity file, which means that the data directory is stale.
     pub fn check_seen_edition(&self, seen: u64) -> Result<(), Refused> {
         let (node, edition) = (self.own.node, self.own_edition());
         if seen <= edition {

@@ -7,7 +7,7 @@ use brigade_kitchen::{NodeId, Rules};
 use super::identity;
 use super::status::LeaderInfo;
 
-/// Why a replica did not start. In all of these cases, it has not responded to any peer.
+/// A startup error. These errors always occur before the replica responds to any peer.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The options are invalid.
@@ -68,7 +68,7 @@ pub enum MissingResource {
 }
 
 impl MissingResource {
-    /// Detects the missing resource from the text of an error message, because a wrapped error contains nothing else.
+    /// Identifies the exhausted resource from the error message, because wrapped errors preserve only the text.
     pub fn find_in_text(text: &str) -> Option<Self> {
         let known = [
             ("No space left on device", Self::Room),
@@ -204,7 +204,7 @@ pub enum MemberError {
 /// Why `events_after` failed.
 #[derive(Debug, thiserror::Error)]
 pub enum EventsError {
-    /// This replica's ring no longer contains the requested events. The ring has a limited size, and snapshots contain no events.
+    /// The requested events are no longer in this replica's ring buffer. The buffer is bounded, and snapshots contain no events.
     #[error("this replica no longer has the events up to index {floor}: read the state, and continue from there")]
     Gone {
         /// The ring contains all events after this index.

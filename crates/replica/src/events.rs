@@ -14,10 +14,10 @@ use super::log_store::log_key;
 use super::store::{EVENTS, Store, key};
 use super::types::Observed;
 
-/// Minimum number of log indices that the ring covers.
+/// Events are retained for at least this many log entries.
 pub const RING_INDICES: u64 = 50_000;
 
-/// Pruning interval, in log indices. Each pruning leaves one tombstone.
+/// Pruning interval, in log indices. Each pass leaves one tombstone.
 const PRUNE_EVERY: u64 = 2_048;
 
 /// Adds an entry's events to its batch, and prunes the ring at regular intervals. Pruning depends only on the index, so

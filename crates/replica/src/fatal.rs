@@ -21,7 +21,7 @@ impl Default for Fatal {
 }
 
 impl Fatal {
-    /// Records the reason if it is the first, and wakes all watchers.
+    /// Records a fatal error and wakes all watchers. Only the first error is kept.
     pub fn raise(&self, why: impl Into<String>) {
         let why: Arc<str> = why.into().into();
         self.0.send_if_modified(|reason| {

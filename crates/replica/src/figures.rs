@@ -20,7 +20,7 @@ use super::fatal::Fatal;
 use super::store::{ARCHIVE, Store};
 use super::{Options, Peer, RaftNode, server};
 
-/// Number of concurrent writers. Even a busy kitchen does not have more clients.
+/// Number of concurrent writers. This is an upper bound on the clients of a busy kitchen.
 const WRITERS: u64 = 16;
 const ORDERS: u64 = 1_000_000;
 /// Sizes in bytes of an archived order with one or two pizzas, and of its food-safety record.
@@ -137,13 +137,13 @@ impl Site {
         let command = Command::TakeCharge { node: 1, incarnation: 1, gap_measured: false, kitchen: String::new() };
         let mut left = entries;
         while left > 0 {
-            // While the machine is writing gigabytes, another node may become the leader.
+            // Writing gigabytes of data can trigger a leader change.
             left -= u64::from(self.leader().await.propose(command.clone(), None).await.is_ok());
         }
     }
 }
 
-/// Fills the archive with rows of realistic size that compress like text with IDs and timestamps.
+/// Fills the archive with realistically sized rows. They compress about as well as text containing IDs and timestamps.
 fn fill(dir: &Path) {
     let store = Store::open(&dir.join("db"), false, Fatal::default()).unwrap();
     let mut random = 1_u64;
@@ -207,7 +207,7 @@ async fn restart_and_replacement_with_million_archived_orders_are_fast() {
     let began = Instant::now();
     site.run(4, &[leader.node_id(), 4]).await;
     let peer = Peer { peer: site.addresses[&4].to_string(), api: String::new() };
-    // Retries, as `ctl` does, because another node may become the leader while the machine is writing gigabytes.
+    // Retries, as `ctl` does, because writing gigabytes of data can trigger a leader change.
     while let Err(error) = site.leader().await.replace(lost, 4, peer.clone()).await {
         println!("retrying: {error}");
     }

@@ -61,7 +61,7 @@ pub struct Identity {
     pub vote: Option<VoteSeen>,
     /// All log entries up to this index have been synced. While entries are arriving, the value is at most `FLOOR_EVERY` old.
     pub floor: Option<u64>,
-    /// Version number of this file, which increases by one with every change. Peers remember it, so they recognize an old copy by its lower number.
+    /// Version of this file, incremented on every change. Peers track it to detect a stale copy.
     #[serde(default)]
     pub edition: u64,
 }
@@ -200,7 +200,7 @@ impl IdentityFile {
         Ok(file)
     }
 
-    /// Creates the identity file in a directory that has none.
+    /// Creates the identity file in a directory that does not have one yet.
     pub fn create(data_dir: &Path, identity: Identity) -> io::Result<()> {
         let edition = Arc::new(AtomicU64::new(identity.edition));
         Self { path: data_dir.join(FILE), identity, edition }.update(|_| ())
@@ -210,7 +210,7 @@ impl IdentityFile {
         &self.identity
     }
 
-    /// Returns a shared counter with the version number on disk, which is updated with every change to the file.
+    /// Returns a shared counter that tracks the file's on-disk version.
     pub fn edition(&self) -> Arc<AtomicU64> {
         self.edition.clone()
     }

@@ -19,7 +19,7 @@ use super::node::{Inner, RaftNode};
 use super::quorum;
 use super::sideline::Sideline;
 
-/// Number of maximum election timeouts that a sidelined node waits for a leader before campaigning.
+/// How long a sidelined node waits for a leader before campaigning, as a multiple of `election_max_ms`.
 const ELECTIONS_MISSED: u32 = 3;
 
 /// How often a sidelined node checks whether there is a leader.
@@ -65,7 +65,7 @@ async fn campaign(node: &RaftNode) {
 }
 
 impl RaftNode {
-    /// Returns why this node must not take charge, or None if it is allowed to.
+    /// Returns the reason this node is sidelined, or None if it may take charge.
     pub fn sideline(&self) -> Option<Sideline> {
         self.sidelines().own_status()
     }
@@ -75,7 +75,7 @@ impl RaftNode {
         self.sidelines().watch_own()
     }
 
-    /// Like `sideline`, but for another node, as last announced.
+    /// Returns the last announced sideline status of another node.
     pub fn sideline_of(&self, node: NodeId) -> Option<Sideline> {
         self.sidelines().of(node)
     }
@@ -89,7 +89,7 @@ impl RaftNode {
         voters.filter(|id| self.sideline_of(*id).is_none()).collect()
     }
 
-    /// Transfers leadership to an eligible node, if one has caught up to this node's election. Called repeatedly while a sidelined node
+    /// Transfers leadership to an eligible node, if one has caught up to the current term. Called repeatedly while a sidelined node
     /// leads, never while a node is in charge.
     pub async fn hand_back(&self) {
         let Some(to) = self.find_successor() else { return };

@@ -54,7 +54,7 @@ impl RaftNode {
         Err(TransferError::TimedOut)
     }
 
-    /// Waits until another node is the leader, and returns its ID. Returns None after three maximum election timeouts.
+    /// Waits until another node is the leader, and returns its ID. Times out with None after `3 * election_max_ms`.
     async fn wait_for_other_leader(&self) -> Result<Option<NodeId>, TransferError> {
         let limit = Instant::now() + Duration::from_millis(3 * self.options().election_max_ms);
         let mut metrics = self.raft().metrics();

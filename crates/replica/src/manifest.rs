@@ -23,7 +23,8 @@ const BLOCK: usize = 32 * 1_024;
 /// Size of the checksum, length and type that precede each record, in bytes.
 const HEADER: usize = 7;
 
-/// Minimum number of zeros at the end of a torn record. A complete record with one wrong byte may also end in a few zeros.
+/// Minimum number of trailing zeros for a record to count as torn. A complete record with one corrupt byte may also end in a
+/// few zeros.
 const ZEROS_MIN: usize = 8;
 
 /// A MANIFEST whose last record is incomplete.
@@ -50,7 +51,8 @@ impl TornManifest {
         Ok(Some(Self { db: db.to_owned(), name, whole, behind }))
     }
 
-    /// Calls `inspect` with the path of a copy of the database that lacks the torn record. The database itself is not modified.
+    /// Copies the database without the torn record, and passes the copy's path to `inspect`. The database itself is not
+    /// modified.
     pub fn inspect_without_torn_record<T>(&self, inspect: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
         let copy = self.db.with_extension("look");
         remove(&copy)?;
@@ -166,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn intact_or_otherwise_damaged_file_has_no_torn_record() {
+    fn intact_files_and_other_corruption_are_not_considered_torn() {
         let (whole, at) = torn(67);
         assert_eq!(torn_at(&whole), None, "nothing is damaged");
         assert_eq!(torn_at(&whole[..whole.len() - 5]), None, "the file is truncated, which RocksDB handles itself");

@@ -88,7 +88,7 @@ impl Network {
         }
     }
 
-    /// Asks the leader for the log index that this node must have applied before it serves a read.
+    /// Asks the leader for the read index. This node must apply the log up to that index before serving a read.
     pub async fn read_index(&self, target: NodeId, peer: &Peer, limit: Duration) -> Result<u64, PeerRequestError> {
         self.to(target, peer, &self.heartbeats).call(wire::READ_INDEX, &(), limit).await
     }

@@ -57,7 +57,7 @@ pub(super) struct Inner {
     store: Mutex<Option<Arc<Store>>>,
     writer: Mutex<Option<JoinHandle<()>>>,
     status: Arc<watch::Sender<Status>>,
-    /// Notified when this node rejects a candidate whose log is behind this node's log.
+    /// Notified when this node rejects a candidate with a stale log.
     candidate_rejected: Notify,
     sleep: SleepGuard,
     group: Arc<Group>,
@@ -145,7 +145,7 @@ impl RaftNode {
         self.with_metrics(Status::of)
     }
 
-    /// Subscribes to status changes. A change in the age of the last acknowledgement alone does not wake the receiver.
+    /// Subscribes to status changes. The receiver is not woken if only `millis_since_quorum_ack` changes.
     pub fn watch_status(&self) -> watch::Receiver<Status> {
         self.0.status.subscribe()
     }
@@ -269,7 +269,7 @@ impl RaftNode {
         &self.0.rules
     }
 
-    /// Returns a receiver for the newest rules version that each replica supports, as last announced.
+    /// Subscribes to the maximum rules version advertised by each replica.
     pub fn watch_rules(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
         self.0.rules.watch()
     }
@@ -309,7 +309,7 @@ impl RaftNode {
         self.with_metrics(RaftMetrics::clone)
     }
 
-    /// Returns the cluster's members as this node knows them, or the configured peers if it does not know any members yet.
+    /// Returns this node's view of the membership. Falls back to the configured peers if no members are known yet.
     pub fn peers(&self) -> BTreeMap<NodeId, Peer> {
         let members = self.metrics().membership_config;
         let members: BTreeMap<_, _> = members.nodes().map(|(id, peer)| (*id, peer.clone())).collect();

@@ -25,7 +25,7 @@ pub trait Observer: Debug + Send + Sync {
 pub struct Digest {
     /// The entry's log index.
     pub index: u64,
-    /// CRC-32 of the rows that the entry changed in the state and the archive, and of its events.
+    /// CRC-32 of the entry's state changes, archive changes and events.
     pub change: u32,
     /// CRC-32 of the whole state after the entry. Set only if the index is a multiple of `STATE_EVERY`.
     pub state: Option<u32>,

@@ -94,8 +94,8 @@ fn open_database(db: &Path, identity: &Identity, fatal: &Fatal) -> io::Result<St
     Store::open_before_damage(db, fatal.clone())
 }
 
-/// Removes the torn record from the MANIFEST, provided that the database contains all acknowledged data without it.
-/// Otherwise, returns `damage` as the error.
+/// Removes the torn record from the MANIFEST, provided that no acknowledged data is lost. Otherwise, returns `damage`
+/// as the error.
 ///
 /// The torn record was never synced. RocksDB deletes obsolete files only after it has synced the record that lists the
 /// new ones, so the old files are still on disk.

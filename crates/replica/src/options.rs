@@ -27,10 +27,10 @@ pub struct Options {
     pub witness: bool,
     /// Interval between heartbeats from the leader, in milliseconds.
     pub heartbeat_ms: u64,
-    /// Minimum time without a leader before an election, in milliseconds.
+    /// Minimum election timeout, in milliseconds.
     pub election_min_ms: u64,
-    /// Maximum time without a leader before an election, in milliseconds. After a message from the leader, followers
-    /// don't vote for another node for this long.
+    /// Maximum election timeout, in milliseconds. After a message from the leader, followers don't vote for another
+    /// node for this long.
     pub election_max_ms: u64,
     /// Number of log entries between snapshots.
     pub snapshot_every: u64,
@@ -97,7 +97,7 @@ impl Options {
             replication_lag_threshold: self.snapshot_every + self.log_keep,
             snapshot_policy: openraft::SnapshotPolicy::LogsSinceLast(self.snapshot_every),
             max_in_snapshot_log_to_keep: self.log_keep,
-            // Each purge is a DeleteRange and leaves a tombstone, so purges are infrequent, and each one removes many entries.
+            // Each purge is a DeleteRange and leaves a tombstone, so purge in large, infrequent batches.
             purge_batch_size: (self.snapshot_every / 2).max(1),
             enable_pre_vote: Some(true),
             // A restarted leader must be elected like any other node.

@@ -32,7 +32,7 @@ impl PeerRules {
         self.heard.send_if_modified(|heard| heard.insert(node, rules) != Some(rules));
     }
 
-    /// Returns a receiver for the newest rules version that each node supports. Every change wakes it.
+    /// Subscribes to changes in each node's maximum supported rules version.
     pub fn watch(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
         self.heard.subscribe()
     }

@@ -1,4 +1,4 @@
-//! Writes and linearizable reads. A write adds the current time to a command, appends it to the log, and waits until it is applied on this node.
+//! Writes and linearizable reads. A write timestamps a command, appends it to the log, and waits until it is applied on this node.
 //!
 //! A command with an unknown outcome is never retried, except `TakeCharge`, which is harmless when applied twice.
 

@@ -44,7 +44,7 @@ pub(crate) fn responding_members(metrics: &RaftMetrics, limit: Duration) -> BTre
     recent.map(|(node, _)| *node).chain([metrics.id]).collect()
 }
 
-/// Returns None if a majority of these voters has responded, otherwise the voters that have not.
+/// Returns the unresponsive voters, or None if a majority has responded.
 pub(crate) fn missing(voters: &BTreeSet<NodeId>, heard: &BTreeSet<NodeId>) -> Option<Vec<NodeId>> {
     let is_majority = voters.intersection(heard).count() > voters.len() / 2;
     (!is_majority).then(|| voters.difference(heard).copied().collect())

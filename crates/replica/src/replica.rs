@@ -81,9 +81,9 @@ impl Replica {
         !self.clock.lock().relies_on_entries()
     }
 
-    /// Returns true if an entry from the node in charge proves that time was measured without interruption until it was
-    /// proposed. An entry that this node proposed always proves this. An entry from another node may date from before
-    /// an outage, so it counts only if it arrived after this process started, and only until a leader sends its time.
+    /// Returns true if an entry from the node in charge proves uninterrupted timekeeping up to its timestamp. An entry
+    /// that this node proposed always proves this. An entry from another node may date from before an outage, so it
+    /// counts only if it arrived after this process started, and only until a leader sends its time.
     pub fn proves_time(&self, index: u64, is_own: bool) -> bool {
         let clock = self.clock.lock();
         is_own || (clock.relies_on_entries() && Some(index) > self.last_log_at_start)

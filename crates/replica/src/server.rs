@@ -73,7 +73,7 @@ async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Re
         response.headers_mut().insert(wire::DISK_HEADER, disk);
     }
     response.headers_mut().insert(wire::RULES_HEADER, HeaderValue::from(node.peer_rules().own_rules().0));
-    // The version number is read after the request has been handled, because the request may have changed the identity file.
+    // Read the version after handling the request, which may have updated the identity file.
     response.headers_mut().insert(wire::EDITION_HEADER, HeaderValue::from(node.disks().own_edition()));
     // A node in another cluster may have the same ID. Its version number must not be confused with that of our peer.
     let seen = if is_ours { node.disks().edition_of(from) } else { 0 };

@@ -33,9 +33,9 @@ pub(crate) struct Shelf {
 }
 
 impl Shelf {
-    /// Opens the directory. Removes unfinished snapshots, and those with an invalid beginning or end. No data is lost:
-    /// their rows are in the database, and openraft requests a new snapshot. `scrub` checks the rest of the current
-    /// snapshot later, because it contains the whole archive. `keep` is the name of the snapshot that is being
+    /// Opens the directory. Removes unfinished snapshots, and those with an invalid header or end frame. No data is
+    /// lost: their rows are in the database, and openraft requests a new snapshot. `scrub` checks the rest of the
+    /// current snapshot later, because it contains the whole archive. `keep` is the name of the snapshot that is being
     /// installed, if any. That file is checked completely before this returns, and is never removed.
     pub fn open(dir: PathBuf, cluster: &str, rules_max: Rules, keep: Option<&str>) -> io::Result<Self> {
         let is_new = !dir.exists();

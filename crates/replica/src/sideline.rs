@@ -52,13 +52,13 @@ pub(crate) struct Sidelines {
 }
 
 impl Sidelines {
-    /// Loads the status. Maintenance continues after a restart.
+    /// Loads the status. Maintenance mode persists across restarts.
     pub fn load(node: NodeId, witness: bool, dir: PathBuf) -> Self {
         let maintenance = watch::Sender::new(dir.join(FILE).exists());
         Self { node, witness, maintenance, dir, others: Mutex::default() }
     }
 
-    /// Returns why this node must not take charge, or None if it is allowed to.
+    /// Returns the reason this node is sidelined, or None if it may take charge.
     pub fn own_status(&self) -> Option<Sideline> {
         match (self.witness, *self.maintenance.borrow()) {
             (true, _) => Some(Sideline::Witness),
@@ -87,7 +87,7 @@ impl Sidelines {
         Ok(())
     }
 
-    /// Returns the last status that a node announced, or that a leader announced for it.
+    /// Returns a node's last known status, as reported by the node itself or by a leader.
     pub fn of(&self, node: NodeId) -> Option<Sideline> {
         if node == self.node { self.own_status() } else { self.others().get(&node).copied() }
     }

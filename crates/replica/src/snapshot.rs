@@ -68,13 +68,13 @@ impl Drop for SnapshotFile {
     }
 }
 
-/// A builder that holds the view until the snapshot is built. Dropping it releases the view.
+/// A builder that holds a database view until the snapshot is built. Dropping it releases the view.
 pub(crate) struct SnapshotBuilder {
     start: Sender<oneshot::Sender<Built>>,
 }
 
 impl SnapshotBuilder {
-    /// Takes the view on a separate thread, which is needed because the view borrows the database. Returns after the view has been taken.
+    /// Captures a consistent view and returns once it is ready. The view lives on its own thread, because it borrows the database.
     pub async fn take_view(store: Arc<Store>, shelf: Arc<Shelf>) -> Self {
         let (start, started) = channel::<oneshot::Sender<Built>>();
         let (taken, view_taken) = oneshot::channel();
@@ -131,7 +131,7 @@ pub(crate) fn write<W: Write>(store: &Store, view: &View<'_>, cluster: &str, to:
     Ok((meta, writer.finish()?))
 }
 
-/// Returns the last applied log entry and the members at the time of the view.
+/// Reads the last applied log ID and the membership from `view`.
 fn meta(store: &Store, view: &View<'_>) -> io::Result<SnapshotMeta> {
     let record = |key: &str| view.get_cf(store.cf(META), key).map_err(io::Error::other);
     let applied = record(key::APPLIED)?.map(|bytes| codec::decode(&bytes)).transpose()?;
@@ -139,7 +139,7 @@ fn meta(store: &Store, view: &View<'_>) -> io::Result<SnapshotMeta> {
     Ok(SnapshotMeta { last_log_id: applied, last_membership: membership.unwrap_or_default() })
 }
 
-/// Returns the kitchen's rules version at the time of the view.
+/// Reads the kitchen's rules version from `view`.
 fn rules(store: &Store, view: &View<'_>) -> io::Result<Rules> {
     let row = view.get_cf(store.cf(STATE), rows::meta_key()).map_err(io::Error::other)?;
     rows::rules_in(row.as_deref()).map_err(codec::invalid)

@@ -123,7 +123,7 @@ impl<W: Write> SnapshotWriter<W> {
 pub(crate) struct SnapshotReader {
     file: BufReader<File>,
     frames: u64,
-    /// The last log entry that the snapshot includes, and the members at that point.
+    /// The snapshot's last log ID, and the membership as of that entry.
     pub meta: SnapshotMeta,
     /// The cluster in which the snapshot was created.
     pub cluster: String,

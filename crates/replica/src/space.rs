@@ -13,7 +13,7 @@ use super::node::{Inner, RaftNode};
 /// Interval between background checks, which log when free space runs low or recovers.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// How long to cache a result that shows enough free space. With thousands of orders per second, a check for each order would be
+/// How long a successful free-space check is cached. With thousands of orders per second, a check for each order would be
 /// wasteful.
 const CACHE_TTL: Duration = Duration::from_millis(2);
 

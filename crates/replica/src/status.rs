@@ -148,13 +148,14 @@ pub(crate) async fn follow(
             }
         }
         if metrics.changed().await.is_err() {
-            // A core that stops normally says so in its last metrics. A core that panics does not, and the replica would still appear to be running.
+            // openraft reports a clean shutdown in its final metrics, but not a panic. Without this, the replica would appear to be
+            // running.
             return fatal.raise("raft ended without reporting an error: it panicked");
         }
     }
 }
 
-/// Returns true if both metrics result in the same status, ignoring the age of the last acknowledgement. That age
+/// Returns true if both sets of metrics map to the same status, ignoring the age of the last acknowledgement. That age
 /// changes with every heartbeat, and must not wake watchers.
 fn is_same_status(one: &RaftMetrics, other: &RaftMetrics) -> bool {
     let of = |m: &RaftMetrics| {

@@ -69,15 +69,15 @@ impl Store {
         Ok(Self { db, fatal: Fatal::default() })
     }
 
-    /// Opens the database read-only, up to the first damage in the write-ahead log. Nothing on disk changes.
+    /// Opens the database read-only, replaying the write-ahead log up to the first corrupt record. Nothing on disk changes.
     pub fn peek_before_damage(path: &Path) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors_read_only(&options, path, families(), false).map_err(io::Error::other)?;
         Ok(Self { db, fatal: Fatal::default() })
     }
 
-    /// Opens the database and drops everything after the first damage in the write-ahead log. First use
-    /// `peek_before_damage` to check what would remain.
+    /// Opens the database and truncates the write-ahead log at the first corrupt record. First use `peek_before_damage`
+    /// to check what would remain.
     pub fn open_before_damage(path: &Path, fatal: Fatal) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors(&options, path, families()).map_err(io::Error::other)?;

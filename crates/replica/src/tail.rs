@@ -1,7 +1,7 @@
 //! Keeps the newest log entries in memory. Entries are sent to followers and applied soon after they are written, so
 //! they rarely have to be read from disk.
 //!
-//! The database contains all entries. Readers use it for those that are no longer in memory.
+//! For evicted entries, readers fall back to the database, which holds the whole log.
 
 use std::collections::VecDeque;
 
@@ -26,7 +26,7 @@ struct Kept {
 }
 
 impl Tail {
-    /// Appends newly written entries, given with their encoded sizes.
+    /// Appends newly written entries, each paired with its encoded size.
     pub fn push(&self, written: Vec<(LogEntry, usize)>) {
         let mut kept = self.kept();
         for (entry, bytes) in written {

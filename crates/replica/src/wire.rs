@@ -25,7 +25,7 @@ pub(crate) const FROM_HEADER: &str = "x-brigade-from";
 pub(crate) const DISK_HEADER: &str = "x-brigade-disk";
 /// The version number of the sender's identity file, in requests and responses.
 pub(crate) const EDITION_HEADER: &str = "x-brigade-edition";
-/// The highest version number that the sender has seen from the receiver.
+/// The highest version of the receiver's identity file that the sender has seen.
 pub(crate) const SEEN_HEADER: &str = "x-brigade-seen";
 /// The lineage of the sender's log: the ID of the restore that created it (see `disks`).
 pub(crate) const LINEAGE_HEADER: &str = "x-brigade-lineage";

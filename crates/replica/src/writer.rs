@@ -19,7 +19,7 @@ use super::identity::{IdentityFile, VoteSeen};
 use super::store::Store;
 use super::types::Types;
 
-/// Maximum age of the log floor in the identity file while entries are being synced.
+/// How often the log floor is persisted to the identity file while entries are being synced.
 pub(crate) const FLOOR_EVERY: Duration = Duration::from_secs(1);
 
 /// A job waiting for the next sync.
@@ -66,7 +66,7 @@ impl Writer {
 struct Worker {
     store: Arc<Store>,
     identity: IdentityFile,
-    /// The last synced index that is not in the identity file yet.
+    /// Last synced index, if it has not been written to the identity file yet.
     floor: Option<u64>,
     floor_written: Instant,
 }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 /// Maximum length of an ID, in characters.
 pub const ID_LENGTH_MAX: usize = 48;
 
-/// Error for text that is not a valid ID.
+/// Error returned when parsing an invalid ID.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is no {what}: use 1 to {ID_LENGTH_MAX} characters of A-Z a-z 0-9 _ . : -")]
 pub struct BadId {
@@ -22,7 +22,7 @@ pub struct BadId {
     pub text: String,
 }
 
-/// Returns true for 1 to 48 characters of `A-Z a-z 0-9 _ . : -`.
+/// Returns true if `text` consists of 1 to 48 characters from `A-Z a-z 0-9 _ . : -`.
 pub fn is_id(text: &str) -> bool {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'.' | b':' | b'-');
     (1..=ID_LENGTH_MAX).contains(&text.len()) && text.bytes().all(allowed)
@@ -41,7 +41,6 @@ macro_rules! text_id {
         pub struct $name(Arc<str>);
 
         impl $name {
-            /// Returns the ID as text.
             pub fn as_str(&self) -> &str {
                 &self.0
             }
@@ -102,7 +101,7 @@ text_id!(
     "token id"
 );
 
-/// Implements the text conversions for an ID that consists of numbers.
+/// Implements string conversions for an ID with numeric components.
 macro_rules! numbers_as_text {
     ($name:ident) => {
         impl TryFrom<String> for $name {

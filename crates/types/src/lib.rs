@@ -1,4 +1,4 @@
-//! Types that the kitchen and the device protocol share: IDs, vocabulary and device reports.
+//! Types shared by the kitchen and the device protocol: IDs, vocabulary and device reports.
 
 pub mod ids;
 pub mod report;

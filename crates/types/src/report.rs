@@ -28,7 +28,7 @@ pub enum Condition {
     Idle,
     /// Working.
     Execute,
-    /// Stopped for an internal reason: an operator or the controller put it on hold.
+    /// Put on hold by an operator or the controller.
     Held,
     /// Stopped for an external reason: the device is waiting for something.
     Suspended,
@@ -255,8 +255,8 @@ pub struct TaskReport {
     /// temperatures.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// How long before the report the task started and ended. If None, the time of the report is used for both. Since rules
-    /// version 3.
+    /// Time elapsed since the task started and ended. If None, both events are assumed to have happened at the time of the
+    /// report. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ages: Option<Ages>,
 }
@@ -291,7 +291,7 @@ pub struct Report {
     pub tasks: Vec<TaskReport>,
     /// Results of the latest instructions.
     pub results: Vec<(InstructionId, CommandResult)>,
-    /// Codes of the current errors (OVERDUE, OVER_TEMPERATURE, …).
+    /// Active error codes (OVERDUE, OVER_TEMPERATURE, …).
     pub errors: Vec<String>,
     /// Pizzas named in an oven's OVERDUE errors. Since rules version 3.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

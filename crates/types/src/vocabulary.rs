@@ -1,4 +1,4 @@
-//! Terms that the kitchen, the device protocol and the API share: kinds of devices, actions and verdicts.
+//! Device kinds, actions and verdicts, shared by the kitchen, the device protocol and the API.
 
 use std::fmt;
 

@@ -197,7 +197,7 @@ fn correct_unsigned_integers(schema: &mut Value) {
     }
 }
 
-/// Moves responses that contain only problem documents to the shared components, so that identical ones are listed once.
+/// Deduplicates problem-only responses by moving them to the shared components.
 fn share_problem_responses(description: &mut Value) {
     let mut shared: Map<String, Value> = Map::new();
     for (_, item) in description["paths"].as_object_mut().into_iter().flatten() {

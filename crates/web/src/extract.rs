@@ -99,8 +99,8 @@ fn is_json(headers: &HeaderMap) -> bool {
     essence == "application/json" || (essence.starts_with("application/") && essence.ends_with("+json"))
 }
 
-/// Returns the ID in the `Last-Event-ID` header. The event stream continues after this event. If the ID is invalid, the error message
-/// contains `what`, a description of valid IDs.
+/// Parses the `Last-Event-ID` header, which tells the event stream where to resume. `what` describes a valid ID, for the error
+/// message.
 pub fn last_event_id(headers: &HeaderMap, what: &str) -> Result<Option<u64>, Fault> {
     let Some(id) = headers.get("last-event-id") else { return Ok(None) };
     let number = id.to_str().ok().and_then(|id| id.parse().ok());

@@ -141,7 +141,7 @@ async fn connection(
     });
     let mut builder = http1::Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(limits.header_read);
-    // Requests with larger headers are rejected with status 431. This way, a thousand such requests use megabytes of memory, not gigabytes.
+    // Reject oversized headers with status 431, so that a thousand such requests use megabytes of memory, not gigabytes.
     builder.max_headers(64).max_buf_size(HEAD_BYTES_MAX);
     let connection = builder.serve_connection(TokioIo::new(stream), service);
     tokio::pin!(connection);

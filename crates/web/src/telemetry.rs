@@ -49,8 +49,7 @@ pub fn start(options: &Options) {
     drop(started);
 }
 
-/// Upper bounds of the histogram buckets, in seconds. The lowest one is meant for reads from memory, and the highest one for writes that
-/// wait for an election.
+/// Upper bounds of the histogram buckets, in seconds. They cover everything from in-memory reads to writes that wait for an election.
 const BUCKETS: [f64; 12] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0];
 
 /// How often recorded samples are drained into histogram buckets. This limits memory use if nothing scrapes the metrics.

@@ -1,4 +1,5 @@
-//! Warns that no replica controls the kitchen. Every command that fails for this reason prints the alarm, and `ctl top` shows it.
+//! Alarm raised when no replica is in charge of the kitchen. It is shown by `ctl top` and by any command that fails for this
+//! reason.
 
 use std::io::{IsTerminal, stderr};
 use std::time::Duration;

@@ -17,7 +17,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Filters for audit records.
 #[derive(Clone, Debug, Args)]
 pub struct Audit {
-    /// Show only requests by this actor: a token's name, or a complete value from the ACTOR column, such as "tablet: ann".
+    /// Filter by token name or full ACTOR value, such as "tablet: ann".
     #[arg(long, value_name = "ACTOR")]
     by: Option<String>,
     /// Show only this action: place_order, hold_device, …
@@ -48,7 +48,7 @@ pub struct Audit {
 enum Outcome {
     /// The change was made
     Done,
-    /// The requested state was already in place
+    /// No change was needed
     Unchanged,
     /// A cluster change was started; a failure is logged as a separate record
     Begun,
@@ -100,7 +100,7 @@ pub async fn run(session: &Session, audit: Audit, out: Out<'_>) -> Result<(), Fa
     }
 }
 
-/// Returns at most `limit` records with numbers above `known`, latest first.
+/// Returns up to `limit` records after sequence number `known`, newest first.
 async fn latest(session: &Session, query: &str, limit: u64, known: u64) -> Result<Vec<Value>, Failure> {
     let (mut records, mut cursor) = (Vec::new(), String::new());
     loop {

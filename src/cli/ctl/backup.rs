@@ -45,7 +45,7 @@ pub struct Restore {
     config: PathBuf,
     /// Incarnation number of the restored kitchen. [default: the next number]
     ///
-    /// Choose a higher number if devices still obey another controller.
+    /// Use a higher number if devices are still following another controller.
     #[arg(long, value_name = "N")]
     incarnation: Option<u32>,
 }

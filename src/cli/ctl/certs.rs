@@ -13,7 +13,7 @@ use crate::web::rfc3339;
 
 /// Timeout for each request.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Metric that contains a certificate's expiry time in seconds since 1970. The label `path` contains the certificate's path.
+/// Metric for certificate expiry, in seconds since the Unix epoch. The `path` label identifies the certificate.
 const METRIC: &str = "brigade_certificate_expiry_timestamp_seconds{path=\"";
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {

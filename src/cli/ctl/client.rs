@@ -14,10 +14,10 @@ use super::failure::Failure;
 /// Request timeout. Must exceed the long-poll timeout of `ctl events`.
 const TIMEOUT: Duration = Duration::from_secs(40);
 
-/// Timeout for a download. It is long, because a large backup may arrive over a slow connection.
+/// Download timeout, long enough for a large backup over a slow connection.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(4 * 3_600);
 
-/// Maximum number of characters printed from a response that is not a problem document.
+/// Responses other than problem documents are truncated to this many characters when printed.
 const ERROR_CHARS_MAX: usize = 500;
 
 pub struct Client {
@@ -33,7 +33,7 @@ enum Reply {
     Problem(Value),
     /// The replica could not be reached, so nothing has been changed.
     NotDone(String),
-    /// No response arrived, so the request may have been carried out.
+    /// No response was received, so the request may or may not have been applied.
     Unknown(String),
 }
 
@@ -44,7 +44,6 @@ impl Client {
         Self { urls, http: http.build().expect("a client with fixed options can always be built") }
     }
 
-    /// Sends a GET request.
     pub async fn get(&self, path: &str) -> Result<Value, Failure> {
         self.request(Method::GET, path, None, None).await
     }
@@ -64,7 +63,7 @@ impl Client {
         &self.urls
     }
 
-    /// Returns one replica's response as text, or the reason why the request failed.
+    /// Fetches `path` from one replica and returns the response body as text.
     pub async fn read(&self, url: &str, path: &str, limit: Duration) -> Result<String, String> {
         let request = self.http.get(format!("{url}{path}")).timeout(limit);
         let answer = request.send().await.map_err(|error| cause(&error))?;
@@ -81,8 +80,8 @@ impl Client {
         }
     }
 
-    /// Downloads a file from the first replica that responds, and writes it as it arrives. If the transfer fails midway, the client tries
-    /// the next replica, and `begin` creates a new file.
+    /// Streams a file from the first replica that responds. If the transfer fails midway, starts over with the next replica and calls
+    /// `begin` for a new file.
     pub async fn download<W: std::io::Write>(
         &self,
         path: &str,
@@ -132,7 +131,7 @@ impl Client {
         Err(refused.map_or_else(|| Failure::Unreachable { tried: tried.join("\n") }, Failure::refused))
     }
 
-    /// Sends a request to one replica. Errors are not retried, because every replica would return the same one.
+    /// Sends a request to one replica. An `Err` is not retryable: every replica would return the same error.
     async fn ask(
         &self,
         method: &Method,

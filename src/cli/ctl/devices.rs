@@ -18,12 +18,12 @@ pub enum Devices {
         /// Device ID.
         id: String,
     },
-    /// Adopt a device, so that the kitchen assigns work to it.
+    /// Adopt a device so that it can be assigned work.
     Adopt {
         /// Device ID.
         id: String,
     },
-    /// Let a device finish its work, but assign no new work to it.
+    /// Stop assigning work to a device; let its current work finish.
     Drain {
         /// Device ID.
         id: String,
@@ -38,14 +38,14 @@ pub enum Devices {
         /// Device ID.
         id: String,
     },
-    /// Mark a device as under maintenance by a technician.
+    /// Mark a device as under maintenance.
     Maintenance {
         /// Device ID.
         id: String,
     },
     /// Release a device from quarantine.
     ///
-    /// The device receives normal work again after a self-test and one trial task.
+    /// The device returns to service after a self-test and one trial task.
     Release {
         /// Device ID.
         id: String,
@@ -62,7 +62,8 @@ pub enum Devices {
     },
     /// Give a device access to the brokers.
     ///
-    /// The command creates the device's key and configuration, and mosquitto's files. It does not contact any replica.
+    /// The command generates the device's key and configuration, along with the mosquitto files. It does not contact
+    /// any replica.
     Enrol(enrol::Enrol),
     /// Revoke a device's access to the brokers, without contacting a replica.
     Unenrol(enrol::Unenrol),

@@ -15,7 +15,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Debug, Args)]
 pub struct Drain {
-    /// Wait until no orders are open, printing the progress.
+    /// Wait for all open orders to finish, showing progress.
     ///
     /// The command also waits for orders that are blocked by an unresolved incident.
     #[arg(long)]

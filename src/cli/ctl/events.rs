@@ -1,4 +1,4 @@
-//! `brigade ctl events`: lists or follows events. It polls, so that if a replica fails, it can continue from the same index at another replica.
+//! `brigade ctl events`: lists or follows events. Uses polling, so it can resume from the same index on another replica after a failure.
 
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), 
                 tokio::time::sleep(RETRY_INTERVAL).await;
                 continue;
             }
-            // The events have been deleted. The user gave no index, so continue with the oldest event that is still stored.
+            // Older events have been deleted. Since `--after` was not given, resume from the oldest stored event.
             Err(Failure::Refused(refused)) if events.after.is_none() && refused.word == "events-gone" => {
                 after = refused.problem["floor"].as_u64().unwrap_or(after + 1);
                 continue;

@@ -1,4 +1,4 @@
-//! Errors from `brigade ctl`. If the user can solve the problem, the message ends with the next step.
+//! Errors from `brigade ctl`. Where the user can fix the problem, the message ends with a hint.
 
 use std::io;
 use std::path::PathBuf;
@@ -7,13 +7,12 @@ use serde_json::Value;
 
 use crate::tls;
 
-/// Reason why a command failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
     /// A replica refused the request.
     #[error("{0}")]
     Refused(Box<Refused>),
-    /// No response arrived, so the request may have been carried out.
+    /// No response was received, so the request may or may not have been applied.
     #[error("{url} did not respond ({why}): the request may have been carried out. Check this before you repeat it")]
     Unknown {
         /// URL of the replica.
@@ -62,7 +61,7 @@ pub enum Failure {
     /// The device can't be enrolled.
     #[error("{0}")]
     Enrol(String),
-    /// A file can't be used.
+    /// A file operation failed.
     #[error("{path}: {why}", path = path.display())]
     File { path: PathBuf, why: io::Error },
     /// The output can't be written.
@@ -73,7 +72,7 @@ pub enum Failure {
 /// Problem document for a refused request.
 #[derive(Clone, Debug)]
 pub struct Refused {
-    /// Last part of the document's `type`.
+    /// Last segment of the problem document's `type`.
     pub word: String,
     /// The whole document.
     pub problem: Value,

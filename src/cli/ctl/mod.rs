@@ -1,5 +1,4 @@
-//! `brigade ctl`: the operator's command line for the HTTP API of any replica. It prints tables for people, and JSON for scripts
-//! (`--json`).
+//! `brigade ctl`: the operator's command-line client for a replica's HTTP API. Prints human-readable tables, or JSON with `--json`.
 //!
 //! It uses only the API, except in commands that work on local files: backups, enrolment and verification. If a replica does not respond,
 //! the command tries the next one.
@@ -84,7 +83,7 @@ pub enum Action {
     Quote(explain::Quote),
     /// Explain what a device is doing, or why a pizza is waiting.
     Explain(explain::Explain),
-    /// Show and control devices, and give them access to the brokers.
+    /// Manage devices and their broker access.
     #[command(subcommand)]
     Devices(devices::Devices),
     /// Manage the menu: list, show, put.
@@ -96,7 +95,7 @@ pub enum Action {
     /// List or resolve incidents that need an operator's decision.
     #[command(subcommand)]
     Incidents(incidents::Incidents),
-    /// Export or verify the food-safety records for inspectors.
+    /// Export or verify food-safety records for an inspection.
     #[command(subcommand)]
     FoodSafety(food_safety::FoodSafety),
     /// List past events or follow new ones.
@@ -123,7 +122,7 @@ pub enum Action {
     Audit(audit::Audit),
     /// Collect diagnostics from all replicas into one archive, with secrets removed.
     DebugBundle(bundle::DebugBundle),
-    /// Show devices, orders, replicas and incidents live in the terminal.
+    /// Show a live dashboard of devices, orders, replicas and incidents.
     ///
     /// Press q to quit, or ? for a list of keys.
     Top(top::Top),
@@ -182,7 +181,7 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
     }
 }
 
-/// Context that every subcommand needs.
+/// Context shared by all subcommands.
 struct Session {
     client: Client,
     /// The kitchen's CA certificate, if given.

@@ -13,7 +13,7 @@ pub enum Orders {
     List {
         /// Show only orders with this status.
         ///
-        /// Use open, ended, all, accepted, in_progress, ready, collected, cancelled, failed or returned.
+        /// Possible values: open, ended, all, accepted, in_progress, ready, collected, cancelled, failed, returned.
         #[arg(long, default_value = "open")]
         status: String,
         /// Maximum number of orders to show, from 1 to 500.
@@ -48,12 +48,12 @@ pub enum Orders {
         /// Order ID.
         id: String,
     },
-    /// Mark an order as handed out.
+    /// Mark an order as collected.
     Collect {
         /// Order ID.
         id: String,
     },
-    /// Discard a bad pizza and make it again.
+    /// Discard a bad pizza and remake it.
     Remake {
         /// Pizza ID, as shown by `orders show`, such as 17.2.0.
         pizza: String,

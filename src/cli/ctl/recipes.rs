@@ -20,7 +20,7 @@ pub enum Recipes {
         /// Recipe ID.
         id: String,
     },
-    /// Add or replace a recipe; only steps already in progress keep the old version.
+    /// Add or replace a recipe; steps in progress keep the old version.
     Put {
         /// Recipe ID.
         id: String,

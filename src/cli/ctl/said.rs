@@ -6,7 +6,7 @@ use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 /// Actor and reason for the audit log.
 #[derive(Clone, Debug, Args)]
 pub struct Said {
-    /// Name to record in the audit log, after the token's name. [env: BRIGADE_ACTOR] [default: ctl]
+    /// Name to record in the audit log alongside the token name. [env: BRIGADE_ACTOR] [default: ctl]
     #[arg(long, value_name = "NAME", global = true)]
     actor: Option<String>,
     /// Reason to record in the audit log.

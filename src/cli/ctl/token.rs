@@ -1,5 +1,5 @@
-//! Reads the operator's API token from a file or the environment. The token is never an argument, because every user of the machine can
-//! read the command line.
+//! Reads the operator's API token from a file or the environment. The token is never passed as an argument, because command lines are
+//! visible to all local users.
 
 use std::path::Path;
 

@@ -14,7 +14,7 @@ pub enum Tokens {
     List,
     /// Add a token and print it; it can't be shown again.
     Add(Add),
-    /// Revoke a token; it becomes invalid immediately.
+    /// Revoke a token with immediate effect.
     Revoke {
         /// Token ID, as shown by `list`.
         id: String,
@@ -31,7 +31,7 @@ pub struct Add {
     /// Role to grant to the token.
     #[arg(long, value_enum)]
     role: Role,
-    /// Token lifetime, such as 90d, 12h or 30m. [default: never]
+    /// Token lifetime, such as 90d, 12h or 30m. [default: no expiry]
     #[arg(long, value_name = "DURATION", value_parser = parse_life_ms)]
     expires_in: Option<u64>,
     /// Token ID; specify one to make retries idempotent. [default: random]
@@ -41,7 +41,7 @@ pub struct Add {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Role {
-    /// Can read everything, but can't change anything
+    /// Has read-only access to everything
     Viewer,
     /// Can operate the kitchen
     Operator,

@@ -1,8 +1,8 @@
 //! `brigade demo`: runs a whole kitchen on this machine. It starts three controller processes and one process with simulated devices,
 //! places orders, and kills the leader at intervals if requested.
 //!
-//! The result is largely independent of the controllers' own reports. Burnt, duplicate and lost pizzas are counted from the devices'
-//! record of physical events, and the client counts the accepted orders. Only the status of each order comes from the controllers.
+//! The result relies as little as possible on the controllers, which supply only each order's status. Burnt, duplicate and lost
+//! pizzas are counted from the devices' record of physical events, and accepted orders are counted by the client.
 
 mod pool;
 mod report;
@@ -47,7 +47,7 @@ pub struct Args {
     /// The killed node restarts a second later.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(2..=3_600))]
     kill_leader_every: Option<u64>,
-    /// Require API tokens, as a real site does
+    /// Require API tokens, as in production
     ///
     /// The admin token is written to a file.
     #[arg(long, conflicts_with = "kitchens")]
@@ -55,9 +55,9 @@ pub struct Args {
     /// Use this broker instead of the replicas' embedded brokers
     #[arg(long, value_name = "URL")]
     broker: Option<String>,
-    /// Exit when no orders are open
+    /// Exit once all orders are closed
     ///
-    /// The exit code is 1 if an order is lost or a pizza is made twice. With a single kitchen, a burnt pizza also counts.
+    /// The exit code is 1 if an order is lost, a pizza is made twice, or (with a single kitchen) a pizza burns.
     #[arg(long)]
     exit: bool,
     /// Print the result as JSON on the last line of standard output
@@ -147,7 +147,7 @@ fn say(text: &str) {
     eprintln!("{text}");
 }
 
-/// Waits until no orders are open. Meanwhile, kills the leader at the requested interval. Returns the times of the kills.
+/// Waits for all orders to close, killing the leader at the requested interval. Returns the time of each kill.
 async fn wait_for_orders(
     args: &Args,
     client: &Client,
@@ -160,7 +160,7 @@ async fn wait_for_orders(
     let every = args.kill_leader_every.map(Duration::from_secs);
     let mut next_kill = every.map(|every| Instant::now() + every);
     let mut kills = Vec::new();
-    // Without a terminal, the bar is hidden, and a line is printed for every tenth of the orders instead.
+    // Without a terminal the progress bar is hidden, so print a line every 10% instead.
     let mut reported = 0;
     loop {
         let open = client.open_orders().await;

@@ -32,7 +32,7 @@ struct Report {
     /// Packed pizzas, according to the devices' records.
     pizzas_delivered: usize,
     pizzas_ordered: usize,
-    /// Attempts executed twice and items delivered twice, according to the devices' records.
+    /// Duplicate executions and deliveries, according to the devices' records.
     made_twice: usize,
     /// Burnt pizzas, according to the devices' records.
     burnt: usize,
@@ -182,7 +182,7 @@ async fn place(args: &Args, backend: &Backend, menu: &[String]) -> Result<Vec<Pl
     Ok(placed)
 }
 
-/// Waits until `is_enough` returns true for the number of completed orders.
+/// Waits until the number of completed orders satisfies `is_enough`.
 async fn wait_for_orders(
     args: &Args,
     backend: &Backend,

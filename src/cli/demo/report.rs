@@ -22,11 +22,11 @@ pub struct Report {
     pub cancelled: usize,
     /// Packed pizzas, except those that burnt, were dropped or failed an inspection.
     pub pizzas_delivered: usize,
-    /// Pizzas that were started to replace an earlier pizza.
+    /// Number of remakes started.
     pub remade: usize,
     /// Burnt pizzas, according to the devices' record.
     pub burnt: usize,
-    /// Attempts executed twice and items delivered twice, according to the devices' record.
+    /// Duplicate executions and deliveries, according to the devices' record.
     pub made_twice: usize,
     /// Number of collisions, where a device tried to put something in an occupied place.
     pub invariants_broken: usize,

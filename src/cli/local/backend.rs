@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// Operator token. A fixed token is safe, because the backend stops with the demo and listens only on loopback.
 const OPERATOR: &str = "demo-operator-token";
 
-/// Backend process with an SQLite file. Dropping the value kills the process.
+/// A backend process backed by an SQLite file. The process is killed on drop.
 pub struct Backend {
     child: Option<Child>,
     dir: PathBuf,
@@ -105,7 +105,7 @@ impl Backend {
         Ok(BackendConfig::pull(vec![self.url.clone()], token))
     }
 
-    /// Registers a kitchen that the backend polls at these URLs, with a token for the kitchen's API.
+    /// Registers a kitchen in poll mode. The backend polls `urls`, authenticating with the given API token.
     pub async fn register_polled(&self, kitchen: &str, urls: &[String], api_token: &str) -> Result<()> {
         let body = json!({ "name": kitchen, "mode": "poll", "urls": urls, "api_token": api_token });
         self.request(Method::PUT, &format!("/v1/kitchens/{kitchen}"), body).await.map(drop)

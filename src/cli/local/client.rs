@@ -56,8 +56,8 @@ impl Client {
         bail!("no replica added a token for {name}")
     }
 
-    /// Returns the line's capacity, or None until at least `devices` devices are present and all are up. Ignores the kitchen's status,
-    /// because with only one robot after the ovens it never becomes NORMAL.
+    /// Returns the line's capacity once at least `devices` devices are present and all are up. Ignores the kitchen's status, which never
+    /// reaches NORMAL on a line with a single after-oven robot.
     pub async fn line_if_up(&self, devices: usize) -> Option<Line> {
         let there = self.get("/v1/devices").await?.pointer("/items")?.as_array()?.len();
         if there < devices {
@@ -117,7 +117,7 @@ impl Client {
         self.post("/v1/cluster/transfer", &json!({})).await.then_some(()).context("no replica transferred leadership")
     }
 
-    /// Resolves every open incident about a repeatedly failing item with `retry`, as a cook would.
+    /// Resolves all open incidents for repeatedly failing items by choosing `retry`, as a cook would.
     pub async fn retry_items_that_fail(&self) {
         let open = self.get("/v1/incidents?open=true").await.unwrap_or_default();
         let asked = open["items"].as_array().into_iter().flatten();

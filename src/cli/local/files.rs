@@ -31,7 +31,7 @@ pub struct Plan {
     pub brokers: Vec<String>,
     /// Line file that replaces the built-in line.
     pub line: Option<PathBuf>,
-    /// Directory to use and keep. If None, a temporary directory is used, and removed at the end.
+    /// Working directory, preserved on exit. If None, a temporary directory is used.
     pub keep: Option<PathBuf>,
     /// Name of the kitchen; `demo` if empty.
     pub name: String,
@@ -47,7 +47,7 @@ pub struct Plan {
 /// Files and addresses of a kitchen.
 pub struct Site {
     dir: PathBuf,
-    /// Removes the directory when dropped, unless it is kept.
+    /// Guard that deletes the temporary directory on drop. None if the directory is to be kept.
     temporary: Option<tempfile::TempDir>,
     _claim: Claim,
     nodes: Vec<NodeConfig>,
@@ -64,7 +64,8 @@ pub struct Site {
 impl Site {
     /// Writes the configurations of three nodes, and the admin token if the API requires tokens.
     pub fn lay_out(plan: &Plan) -> Result<Self> {
-        // Check the line file before starting any processes. Otherwise, an unreadable file would stop only the process that runs the devices.
+        // Validate the line file up front. Otherwise, an unreadable file would fail only the device process and leave the controllers
+        // running.
         plan.line.as_deref().map(Line::load).transpose()?;
         let (dir, temporary) = match &plan.keep {
             Some(dir) => (dir.clone(), None),

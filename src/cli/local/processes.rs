@@ -21,7 +21,7 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 /// Grace period between SIGTERM and SIGKILL.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Running child processes. Dropping the value kills them.
+/// Running child processes, killed on drop.
 pub struct Processes {
     controllers: BTreeMap<u64, Controller>,
     devices: Child,
@@ -55,7 +55,7 @@ impl Processes {
         }
     }
 
-    /// Returns an error if a process has exited without being killed.
+    /// Returns an error if a process has exited on its own.
     pub fn check(&mut self) -> Result<()> {
         for (node, controller) in &mut self.controllers {
             if let Controller::Running(child) = controller
@@ -70,8 +70,8 @@ impl Processes {
         Ok(())
     }
 
-    /// Kills a controller (SIGKILL). Returns false if it or another controller is already dead, because the kitchen can't work with only
-    /// one of its three controllers.
+    /// Kills a controller (SIGKILL). Does nothing and returns false if any controller is already down, because losing two of the three
+    /// would break quorum.
     pub fn kill(&mut self, node: u64) -> Result<bool> {
         let some_dead = self.controllers.values().any(|c| matches!(c, Controller::Dead { .. }));
         let Some(Controller::Running(child)) = self.controllers.get_mut(&node) else { return Ok(false) };
@@ -101,7 +101,7 @@ impl Processes {
         Ok(())
     }
 
-    /// Restarts each killed controller after `RESTART_DELAY`, even if a user of the demo killed it.
+    /// Restarts killed controllers after `RESTART_DELAY`, including any that the user killed manually.
     pub fn revive(&mut self) -> Result<()> {
         for state in self.controllers.values_mut() {
             if let Controller::Running(child) = state

@@ -48,7 +48,7 @@ impl Record {
         self.pizzas("burnt").map(|(pizza, _)| pizza).collect::<BTreeSet<_>>().len()
     }
 
-    /// Counts the pizzas that were started to replace an earlier pizza of the same item.
+    /// Counts the remakes that were started.
     pub fn remade(&self) -> usize {
         let remade = self.pizzas("started").filter(|(pizza, _)| pizza.generation > 0);
         remade.map(|(pizza, _)| pizza).collect::<BTreeSet<_>>().len()
@@ -77,7 +77,8 @@ impl Record {
         self.pizzas("packed").map(|(_, at)| at).max()
     }
 
-    /// Returns the time from each kill until a device accepted the first instruction of a later tenure, in milliseconds. Ignores queries.
+    /// Returns the failover time for each kill, in milliseconds. A failover ends when a device first accepts an instruction, other than a
+    /// query, from a later tenure.
     pub fn failovers_ms(&self, kills: &[u64]) -> Vec<u64> {
         let instructed = |f: &&DeviceFact| {
             f.event == "instructed" && !matches!(f.op.as_deref(), Some("state.get" | "facts.get") | None)

@@ -9,15 +9,15 @@ use crate::simulate::plan::Failures;
 
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
-    /// Line layout, as before-oven robots/ovens/after-oven robots
+    /// Numbers of before-oven robots, ovens and after-oven robots, separated by slashes
     ///
-    /// In 2/4x2/2, each oven has two slots. In 2/4/2/3, there are also three cameras.
+    /// For example, 2/4x2/2 gives each oven two slots, and 2/4/2/3 adds three cameras.
     #[arg(long, value_name = "LINE", default_value = "2/4/2", value_delimiter = ',')]
     line: Vec<LinePlan>,
     /// Additional line layouts to compare, such as 2/5/2,3/4/2
     #[arg(long, value_name = "LINES", value_delimiter = ',')]
     compare: Vec<LinePlan>,
-    /// Policy that limits oven occupancy in case a robot fails
+    /// Policy for limiting oven occupancy to tolerate a robot failure
     ///
     /// To compare several policies, separate them with commas.
     #[arg(long, value_name = "POLICIES", value_enum, default_value = "strict", value_delimiter = ',')]
@@ -32,7 +32,7 @@ pub struct Args {
     /// The format is "seconds recipe[,recipe] [promise_seconds] [priority]".
     #[arg(long, value_name = "FILE", group = "source")]
     pub orders: Option<PathBuf>,
-    /// Order rate in pizzas per hour [default: 80% of the maximum for the first --line]
+    /// Order rate in pizzas per hour [default: 80% of the first --line's capacity]
     #[arg(long, value_name = "PIZZAS", group = "source", value_parser = within::<1, 100_000>)]
     pub rate: Option<f64>,
     /// Number of pizzas to order in one batch at the start
@@ -99,7 +99,7 @@ const OTHER_SOURCES: [&str; 3] = ["orders", "at_once", "replay"];
 pub enum Policy {
     /// Keep no spare capacity
     Off,
-    /// If a robot fails, the others can empty the ovens in time, using the shelf if necessary
+    /// Reserve capacity to empty the ovens in time if one robot fails, using the shelf if needed
     Shelf,
     /// Reserve capacity to finish every pizza in time if one robot fails
     Strict,
@@ -137,8 +137,7 @@ impl Args {
         without_duplicates(self.policy.iter())
     }
 
-    /// Returns the promised time for orders that do not specify one. With `--at-once`, it is a day, because that option measures when the
-    /// last pizza is ready, not whether it is late.
+    /// Returns the default promised time. With `--at-once` the default is one day, because that mode measures makespan, not lateness.
     pub fn promise_ms(&self) -> Millis {
         let otherwise = if self.at_once.is_some() { 24 * 3_600_000 } else { Settings::default().promise_ms };
         self.promise.map_or(otherwise, minutes)
@@ -155,7 +154,7 @@ impl Args {
         }
     }
 
-    /// Returns true if the devices behave differently with each seed.
+    /// Returns true if device behaviour depends on the seed.
     pub fn varies_with_seed(&self) -> bool {
         self.noise > 0.0 || self.robots_mtbf_min.is_some() || self.ovens_mtbf_min.is_some()
     }
@@ -180,7 +179,7 @@ fn minutes(minutes: f64) -> Millis {
     ((minutes * 60_000.0).round() as Millis).max(1)
 }
 
-/// Parses a number from `FROM` to `TO`.
+/// Parses a number in the range `FROM..=TO`.
 fn within<const FROM: u32, const TO: u32>(text: &str) -> Result<f64, String> {
     let number = text.parse::<f64>().ok().filter(|n| (f64::from(FROM)..=f64::from(TO)).contains(n));
     number.ok_or_else(|| format!("use a number from {FROM} to {TO}"))

@@ -20,7 +20,7 @@ pub enum Menu {
     Given(Vec<Recipe>),
 }
 
-/// File with recipes. It can be a controller's configuration, because other sections are ignored.
+/// A recipe file. Other sections are ignored, so a controller's configuration file also works.
 #[derive(Deserialize)]
 struct File {
     menu: Section,
@@ -66,7 +66,7 @@ impl Menu {
         Ok(Self::Given(recipes))
     }
 
-    /// Returns the recipes for a run. `wanted` is the number of recipes in the reference set, one for each pizza.
+    /// Returns the recipes for a run. `wanted` overrides the size of the reference set, which has one recipe per pizza.
     pub fn recipes(&self, wanted: Option<usize>, seed: u64) -> Vec<Recipe> {
         match self {
             Self::BuiltIn => built_in_menu(),

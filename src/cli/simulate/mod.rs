@@ -1,7 +1,7 @@
-//! `brigade simulate`: simulates a line of devices with a menu and orders, in virtual time and with a real kitchen's scheduler.
+//! `brigade simulate`: runs the production scheduler against a simulated line of devices, in virtual time.
 //!
-//! It helps to plan a kitchen: it compares lines and policies, draws the work of every device, and can replay a real kitchen's orders on
-//! another line. It does not start any replicas or devices; see `crate::simulate`.
+//! Intended for capacity planning, it compares lines and policies, charts each device's activity, and replays real orders on a different
+//! line. It does not start any replicas or devices; see `crate::simulate`.
 
 mod args;
 mod menu;

@@ -11,7 +11,7 @@ use crate::simulate::plan::Arrival;
 use super::args::Args;
 use super::menu::Menu;
 
-/// Default order rate, as a percentage of the highest rate that the first line can sustain.
+/// Default order rate, as a percentage of the first line's maximum throughput.
 const LOAD_PERCENT: f64 = 80.0;
 
 /// Source of the orders.
@@ -60,7 +60,7 @@ impl Orders {
         Ok(arrivals)
     }
 
-    /// Returns the number of recipes that the reference set should have.
+    /// Returns the required size of the reference set, if known.
     pub fn recipes_wanted(&self) -> Option<usize> {
         match self {
             Self::AtOnce(pizzas) => Some(*pizzas),

@@ -1,4 +1,4 @@
-//! Results of the runs: a table with one row for each line and policy, or JSON with all details.
+//! Formats simulation results as a table with one row per line and policy, or as detailed JSON.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -66,7 +66,7 @@ pub struct Row {
     promises_kept_percent: f64,
     device_failures: f64,
     busy_percent: BTreeMap<&'static str, f64>,
-    /// Simulated time divided by real time. This is the only figure that changes when a run is repeated.
+    /// Ratio of simulated time to wall-clock time. This is the only nondeterministic figure.
     times_real_time: f64,
 }
 

@@ -15,7 +15,7 @@ pub fn draw(outcome: &Outcome, scale: Scale, top: f64) -> String {
         outcome.order_results.iter().filter_map(|o| Some((o, o.ready_at?))).collect();
     let slowest = ready.iter().map(|(o, at)| at - o.placed_at).max().unwrap_or(0);
     let promises = ready.iter().map(|(o, _)| o.promised_at.saturating_sub(o.placed_at));
-    // Leave out promises far above all actual times, because they would squeeze the orders into the bottom of the chart.
+    // Omit promised times that far exceed the slowest order, because they would squash the data into the bottom of the chart.
     let shown = promises.filter(|ms| *ms <= 3 * slowest).max().unwrap_or(0);
     let highest = (slowest.max(shown) * 11 / 10).max(60_000);
     let y = |ms: Millis| top + READY * (1.0 - ms as f64 / highest as f64);

@@ -34,7 +34,7 @@ enum Reaction {
     AnswerLate,
 }
 
-/// Reactions to consecutive requests that contain outcomes.
+/// Reactions that the backend cycles through, one per request with outcomes.
 const REACTIONS: [Reaction; 8] = [
     Reaction::Normal,
     Reaction::Refuse,
@@ -46,7 +46,7 @@ const REACTIONS: [Reaction; 8] = [
     Reaction::Normal,
 ];
 
-/// Delay before each response, so that the kitchen does not send requests continuously.
+/// Delay before each response, to keep the kitchen from polling in a tight loop.
 const RESPONSE_DELAY: Duration = Duration::from_millis(60);
 /// Extra delay for a late response. It exceeds the kitchen's timeout, so the kitchen retries before the response arrives.
 const LATE_RESPONSE_DELAY: Duration = Duration::from_secs(4);
@@ -65,7 +65,7 @@ struct Known {
     turn: usize,
     /// All orders for the kitchen. The backend keeps assigning each order until the kitchen reports a final status for it.
     orders: Vec<Assignment>,
-    /// Number of the last stored outcome in each series.
+    /// Last stored sequence number in each outcome series.
     last: BTreeMap<String, u64>,
     /// Orders for which the kitchen has reported a final status.
     ended: Vec<String>,

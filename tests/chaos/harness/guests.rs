@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 
 use super::api::Api;
 
-/// Pause before a retry, and minimum pause between reads. Without it, the guests would keep the replicas busy.
+/// Delay before a retry, and minimum delay between reads. It keeps the guests from overloading the replicas.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Each guest tries to cancel one out of every `CANCELS` orders.

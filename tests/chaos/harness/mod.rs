@@ -1,5 +1,5 @@
-//! Runs a kitchen that consists of real processes, and injects faults. The kitchen has three controllers, brokers, devices and guests. All of
-//! them add their events to a history, which is checked at the end.
+//! Runs a kitchen as real processes and injects faults. The kitchen has three controllers, plus brokers, devices and guests. They all record
+//! their events in a shared history, which is checked at the end.
 //!
 //! Making a pizza takes only a few seconds. But as in a real kitchen, a baked pizza can stay in its oven for longer than a failover takes. All
 //! processes are killed at the end of the test.
@@ -51,7 +51,7 @@ pub use verdict::Verdict;
 /// Timeout for each wait. It is generous because the machine may be busy.
 const PATIENCE: Duration = Duration::from_secs(90);
 
-/// A running kitchen. Its fields are dropped from top to bottom, so each process ends before the resources that it uses are released.
+/// A running kitchen. Field order matters: processes must be dropped before the resources they use.
 pub struct TestKitchen {
     controllers: BTreeMap<u64, Running>,
     /// Nodes that are still running the previous release.
@@ -64,7 +64,7 @@ pub struct TestKitchen {
     replayer: Replayer,
     /// IDs of the orders placed by the harness itself.
     placed: Vec<String>,
-    /// Number of devices that must be present.
+    /// Expected number of devices.
     line_length: usize,
     backend: Option<Backend>,
     recorder: Arc<Recorder>,

@@ -1,4 +1,4 @@
-//! Creates network namespaces for a kitchen: one for each party, and one with a bridge, in which the test thread runs.
+//! Creates a kitchen's network namespaces: one per party, plus a bridge namespace for the test thread.
 //!
 //! A cut link behaves like an unplugged cable: packets are lost, and neither side gets an error. To cut a link, an entry with an unused MAC
 //! address is added to the sender's neighbour table. Dropping the value removes the namespaces, and moves the thread back to its original

@@ -1,5 +1,4 @@
-//! The network between the parts of a kitchen. Each direction of a link can be cut separately. Messages in that direction then no longer arrive,
-//! and neither side gets an error.
+//! The network that connects a kitchen's components. Each direction of a link can be cut separately, which silently blocks its traffic.
 //!
 //! Links are cut with network namespaces, or with proxies if the machine does not permit namespaces. `CHAOS_NET=proxies` always selects
 //! proxies.

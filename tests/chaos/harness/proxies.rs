@@ -1,8 +1,7 @@
-//! Runs a proxy in front of each server. Tests use the proxies if the machine does not permit network namespaces, or if connections must stay
-//! open while no data passes.
+//! Runs a proxy in front of each server. Used when network namespaces are unavailable, or when a test must stall traffic without closing
+//! connections.
 //!
-//! A proxy identifies a client by the process that owns its port. While a link is cut, the proxy holds back its data, and forwards it after the
-//! repair.
+//! A proxy identifies a client by the process that owns the source port. Data on a cut link is buffered until the link is restored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;

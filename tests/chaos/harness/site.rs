@@ -147,12 +147,12 @@ impl Site {
         self.brokers.values().map(|address| format!("mqtt://{}", address.seen)).collect()
     }
 
-    /// Returns the broker URLs for the test process, which bypass the proxies.
+    /// Returns the direct broker URLs, so that the test process can bypass the proxies.
     pub fn own_broker_urls(&self) -> Vec<String> {
         self.brokers.values().map(|address| format!("mqtt://{}", address.own)).collect()
     }
 
-    /// Returns the URL of each node's API for the test process, which bypasses the proxies.
+    /// Returns each node's direct API URL, so that the test process can bypass the proxies.
     pub fn apis(&self) -> BTreeMap<u64, String> {
         self.apis.iter().map(|(n, address)| (*n, format!("http://{}", address.own))).collect()
     }

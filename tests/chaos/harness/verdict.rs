@@ -22,7 +22,7 @@ impl Verdict {
         self.judgements.iter().filter_map(why).collect()
     }
 
-    /// Returns the number of pizzas that burnt because they stayed in a hot oven for longer than their window.
+    /// Returns the number of pizzas that burnt by staying in a hot oven past their window.
     pub fn burnt(&self) -> usize {
         self.history.devices().filter(|(_, fact)| fact.event == "burnt").count()
     }

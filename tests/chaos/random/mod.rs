@@ -18,7 +18,7 @@ use schedule::Step;
 
 /// Duration of a round, excluding the time to start and stop the kitchen.
 const ROUND: Duration = Duration::from_secs(120);
-/// Maximum number of kills in a round, if the test only kills leaders.
+/// Maximum number of leader kills per round when `KILLS` is set.
 const KILLS_PER_ROUND: u64 = 40;
 /// Number of guests. Together, they order more pizzas than the devices can make at the same time.
 const GUESTS: u64 = 8;
@@ -69,7 +69,7 @@ fn run_round(seed: u64, span: Duration, kills: Option<u64>, report: &mut Report)
         1 => Brokers::Mosquitto(1),
         _ => Brokers::Mosquitto(2),
     };
-    // An embedded broker without user accounts listens only on loopback, where only proxies can cut links.
+    // An embedded broker without user accounts listens only on loopback, so the test needs proxies to cut its links.
     let wiring = if brokers == Brokers::Embedded { Wiring::Proxied } else { Wiring::Cuttable };
     let plan = Plan { brokers, wiring, snapshot_every: 150, ..Plan::default() };
     let mut kitchen = TestKitchen::open(&plan);

@@ -15,7 +15,7 @@ pub struct Report {
     /// Faults in the current round, with their times.
     open: Vec<(FaultKind, u64)>,
     injected: BTreeMap<FaultKind, u64>,
-    /// Time from each fault to the next instruction that a device received, in milliseconds.
+    /// Recovery times in milliseconds, measured from each fault until a device receives an instruction.
     recoveries: BTreeMap<FaultKind, Vec<u64>>,
     accepted: u64,
     ended: BTreeMap<String, u64>,

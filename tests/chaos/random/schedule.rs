@@ -1,5 +1,5 @@
-//! The steps of a random schedule. Each step consists of a fault, its duration and a pause. All of them are chosen before the step runs, so
-//! that the sequence does not depend on the machine's speed.
+//! Generates random fault schedules. Each step consists of a fault, its duration and a pause. These are chosen up front, so that the
+//! sequence does not depend on the machine's speed.
 
 use std::fmt;
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    /// Returns true if another tenure must begin before the devices get new instructions.
+    /// Returns true if this fault ends the current tenure, so that devices get no instructions until the next one.
     pub fn ends_tenure(self) -> bool {
         matches!(self, Self::KillLeader | Self::KillTwo | Self::KillAll | Self::PauseLeader | Self::LeaderWithoutPeers)
     }

@@ -1,4 +1,4 @@
-//! Follows the event stream of one replica, to measure when it reports an order.
+//! Subscribes to one replica's event stream, to measure when each order appears there.
 
 use std::time::Instant;
 

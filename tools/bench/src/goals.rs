@@ -1,4 +1,5 @@
-//! Checks the results against performance goals. A missed goal does not fail the run, because machines differ and may be busy.
+//! Checks the results against performance goals. A missed goal does not fail the run, because hardware and background load
+//! vary.
 
 use serde::Serialize;
 

@@ -36,7 +36,7 @@ pub(super) struct Figures {
     pub(super) instructed_ms: Spread,
     /// Time from the response to the first `task.start`, or 0 if the instruction came first.
     pub(super) accepted_to_instructed_ms: Spread,
-    /// Time from the `state` that reports the end of a task to the next `task.start` for the same pizza.
+    /// Time from a task's completion report (`state`) to the next `task.start` for the same pizza.
     pub(super) report_to_instruction_ms: Spread,
     /// Time from the request until a follower reports the order in its event stream.
     pub(super) followed_ms: Spread,
@@ -118,8 +118,8 @@ impl Watch {
         bail!("no device was instructed within {} s", TIMEOUT.as_secs())
     }
 
-    /// Observes messages until the order is ready and no more messages arrive. Only one pizza is made, so each report causes the
-    /// instruction that follows it.
+    /// Observes messages until the order is ready and traffic stops. Only one pizza is in progress, so each instruction can be
+    /// attributed to the preceding report.
     async fn watch_until_ready(&mut self, id: &str, samples: &mut Samples) -> Result<()> {
         let limit = Instant::now() + TIMEOUT;
         let mut reported = None;

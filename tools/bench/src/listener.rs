@@ -1,4 +1,4 @@
-//! Listens on every broker, and records with microsecond precision when an instruction reaches a device and when a device sends a message.
+//! Listens on every broker, and timestamps messages to and from devices with microsecond precision.
 //!
 //! It subscribes to the devices' topics with the same QoS as the devices, so a broker forwards each message to both at the same time. The
 //! devices' own record has only millisecond precision. The listener publishes nothing, and reconnects when a broker restarts.
@@ -100,7 +100,7 @@ async fn listen(
                     return;
                 }
             }
-            // `at` waits only for the first confirmation.
+            // `BrokerListener::at` waits only for the first confirmation, so later ones can be dropped.
             Event::Subscribed => drop(granted.try_send(())),
             Event::Connected { .. } => {}
             Event::Ended(_) => return,

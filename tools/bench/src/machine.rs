@@ -10,7 +10,7 @@ pub(super) struct Machine {
     build: &'static str,
     /// Number of CPU cores available to this process.
     cores: usize,
-    /// Operating system and its release.
+    /// Operating system name and version.
     system: String,
     /// One-minute load average before the run. A value above a few tenths means that other programs skewed the results.
     load_before: f64,

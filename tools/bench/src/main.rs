@@ -96,21 +96,21 @@ struct Args {
 /// A benchmark group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum What {
-    /// Limits of this machine: fdatasync, loopback, and a message through the broker
+    /// Machine baselines: fdatasync, loopback and broker latency
     Raw,
-    /// Writes to the replicated log without a kitchen, with 1, 16, 64 and 256 clients
+    /// Replicated log writes alone, with 1, 16, 64 and 256 clients
     Bare,
     /// Order throughput and latency, with 1, 16, 64 and 256 clients
     Intake,
-    /// Time from an order to its first instruction and event, and from a report to the next instruction
+    /// Order-to-instruction, order-to-event and report-to-instruction latency
     Latency,
-    /// Time until the next instruction after losing a leader or broker, or handing over leadership
+    /// Recovery time after a leader failure, broker failure or leadership transfer
     Failover,
     /// Memory and CPU usage of idle replicas, and restart time
     Idle,
     /// etcd, NATS JetStream and RabbitMQ, if installed
     Rivals,
-    /// Memory of a replica with many archived orders
+    /// Replica memory usage with many archived orders
     Memory,
     /// The main backend with 10, 100 and 1,000 kitchens
     Backend,
@@ -175,7 +175,7 @@ fn program() -> Result<PathBuf> {
 
 /// Runs the benchmarks, and prints a table or JSON. Stops all child processes on a signal.
 async fn run(args: Args) -> Result<()> {
-    // Check this first, because measuring takes minutes.
+    // Fail early, because the benchmarks take minutes.
     if args.keep.as_deref().is_some_and(Path::exists) {
         bail!("the directory for --keep already exists: choose a new one");
     }
@@ -207,7 +207,7 @@ impl Args {
     }
 }
 
-/// Measures the selected groups. The raw limits are measured before and after them, because the speed of a disk varies over time.
+/// Runs the selected groups. Disk speed varies over time, so the raw limits are measured both before and after.
 async fn measure(args: &Args, stop: &CancellationToken) -> Result<Figures> {
     let machine = Some(machine::Machine::here());
     print_progress("raw limits");

@@ -1,4 +1,4 @@
-//! Measures the memory of replicas with many archived orders, which are stored on disk.
+//! Measures replica memory usage with many orders archived on disk.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};

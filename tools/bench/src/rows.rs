@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn short_rounds_to_about_three_digits() {
+    fn numbers_are_rounded_to_about_three_digits() {
         assert_eq!([0.0, 0.0123, 1.234, 12.34, 1_234.0].map(short), ["0", "0.012", "1.23", "12.3", "1234"]);
     }
 }

@@ -1,4 +1,4 @@
-//! Events that must occur during a run. Otherwise, the run proves nothing, even if all invariants hold.
+//! Coverage requirements. A run is inconclusive if a required event never occurred, even if all invariants hold.
 
 use std::fmt;
 use std::str::FromStr;
@@ -14,7 +14,7 @@ pub enum Need {
     StaleCommand,
     /// A replica replaced its state with a snapshot from another replica.
     Snapshot,
-    /// More than one node was in charge during the run.
+    /// The node in charge changed during the run.
     Failover,
     /// A controller was paused, and resumed later.
     Pause,
@@ -121,7 +121,7 @@ mod tests {
     use crate::testing::{call, fault, history, place, placed, unknown};
 
     #[test]
-    fn kill_counts_only_if_a_write_is_pending() {
+    fn kill_requirement_needs_a_write_in_flight() {
         let kill = fault(10, Fault::Kill);
         let waits = call(1, 9, 11, place("quick"), placed(true));
         let answered = call(1, 8, 9, place("quick"), placed(true));

@@ -23,7 +23,7 @@ pub struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// Returns true if it is unknown whether the call took effect.
+    /// Returns true if the call's outcome is unknown.
     pub fn is_open(&self) -> bool {
         matches!(self.answer, None | Some(Answer::Unknown { .. }))
     }

@@ -45,7 +45,6 @@ impl History {
         Ok(Self { facts })
     }
 
-    /// Returns all facts.
     pub fn all(&self) -> impl Iterator<Item = &NumberedFact<Fact>> {
         self.facts.iter()
     }

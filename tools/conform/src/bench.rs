@@ -19,7 +19,7 @@ use brigade_protocol::{
 
 /// Minimum timeout for responses that should be immediate. It allows for slow links and busy machines.
 const TIMEOUT_MS: Millis = 3_000;
-/// Maximum number of requests for the device's facts. The first ones may be lost while the device is switching to another broker.
+/// Maximum number of attempts to fetch the device's facts. Early requests may be lost while the device switches brokers.
 const FACTS_REQUESTS_MAX: u32 = 4;
 /// Time to listen for other controllers after a heartbeat, in milliseconds. A controller in charge responds to heartbeats immediately.
 const LISTEN_MS: Millis = 150;
@@ -35,7 +35,7 @@ const TRACE_CHARS: usize = 360;
 pub(super) struct Answers {
     /// Whether to respond to heartbeats.
     pub(super) is_on: bool,
-    /// Instructions listed in the leases. Their tasks may start.
+    /// Instructions that the leases allow the device to start.
     pub(super) open: Vec<InstructionId>,
     /// Value of the `held` flag in leases.
     pub(super) held: bool,
@@ -67,7 +67,7 @@ pub(super) struct Bench {
     pub(super) watch: Watch,
     trace: Vec<String>,
     lateness: Lateness,
-    /// The device's facts before the first check. They contain its original settings.
+    /// The device's facts before the first check, including its original settings.
     pub(super) facts_before: Option<Facts>,
     pub(super) reboot: Option<super::interruptions::Reboot>,
     /// True after a failed attempt to cut the device's connection. Further attempts would take half a minute each.
@@ -131,10 +131,10 @@ impl Bench {
         met?;
         self.facts_before = self.seen.facts.clone();
         self.epoch_before = self.epoch_before.max(self.state().fence.epoch);
-        // The device may not have reported the epoch of the request above yet.
+        // The device may not have reported the previous request's epoch yet.
         self.epoch_before = self.epoch_before.max(self.epoch);
-        // Some checks use stale epochs. These must also be higher than the epoch of any other controller, so that its messages can be
-        // distinguished from those of the bench.
+        // Skip ahead, because some checks deliberately use stale epochs. Even those must exceed any other controller's epoch, so that
+        // the bench can recognise its own messages.
         self.epoch = Epoch(self.epoch_before.0 + 10);
         (self.is_in_charge, self.answers.is_on) = (true, true);
         self.send_leader(LeaderState::Up, self.epoch);
@@ -166,7 +166,7 @@ impl Bench {
         2 * self.hb_ms() + TIMEOUT_MS
     }
 
-    /// Returns how long to wait when checking that the device does nothing. A faulty device would do something by its next heartbeat.
+    /// Returns how long to wait to confirm that the device does nothing. A faulty device would act by its next heartbeat.
     pub(super) fn quiet_ms(&self) -> Millis {
         self.hb_ms().clamp(100, 1_000)
     }

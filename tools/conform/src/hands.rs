@@ -31,11 +31,11 @@ pub enum Hand {
 pub struct Hands {
     /// Switches the device's power off and on again.
     pub power_cycle: Hand,
-    /// Puts a pizza, or anything that the sensor mistakes for one, into the first slot of an oven.
+    /// Puts a pizza, or any object that triggers the sensor, into the oven's first slot.
     pub load: Hand,
     /// Empties the oven's first slot.
     pub clear: Hand,
-    /// Checks whether the machine is standing still. Returns Ok if it is.
+    /// Returns Ok if the machine is stationary.
     pub still: Hand,
 }
 
@@ -54,7 +54,7 @@ impl Hand {
         }
     }
 
-    /// True if no person is involved, so that the step is fast enough for checks with tight timing.
+    /// True if the step is automated, and therefore fast enough for timing-sensitive checks.
     pub(super) fn is_quick(&self) -> bool {
         matches!(self, Self::Command(_) | Self::Call(_) | Self::World(_))
     }

@@ -22,7 +22,7 @@ pub(super) struct Reboot {
     pub(super) birth: Conn,
     /// True if OVERDUE was reported soon after the reboot.
     pub(super) is_overdue: bool,
-    /// Whether the machine was standing still when the device reported that it was ready. None if it can't be checked.
+    /// Whether the machine was stationary when the device reported ready. None if this can't be checked.
     pub(super) is_still: Option<Result<(), String>>,
 }
 
@@ -56,8 +56,7 @@ impl Bench {
         Ok(Cut { before, from, after: born? })
     }
 
-    /// Connects with the device's client ID, so that the broker disconnects the device. Then disconnects, so that the device can
-    /// reconnect.
+    /// Forces the device off the broker by connecting with its client ID, then disconnects to let it back on.
     async fn disconnect_device(&mut self, kept: Vec<Publication>) -> Result<(), Stop> {
         let id = client_id(&self.options.kitchen, &self.options.device);
         let client = match connect_as(&self.options, id, &[]).await {
@@ -84,7 +83,7 @@ impl Bench {
             .await
     }
 
-    /// Power-cycles the device once, for all checks that need it. Before that, fills an oven's slot or a robot's gripper if possible.
+    /// Loads a slot or gripper if possible, then power-cycles the device. The result is cached, so all checks share one reboot.
     pub(super) async fn reboot(&mut self) -> Result<Reboot, Stop> {
         if let Some(reboot) = &self.reboot {
             return Ok(reboot.clone());
@@ -124,7 +123,7 @@ impl Bench {
         Ok(Reboot { boot_before, state, birth, is_overdue, is_still })
     }
 
-    /// Waits until the device reports that it is ready, and checks whether the machine is standing still at that moment.
+    /// Waits until the device reports ready, then checks that the machine is stationary.
     async fn stands_still(&mut self) -> Result<Option<Result<(), String>>, Stop> {
         if matches!(self.hands.still, super::Hand::Missing) {
             return Ok(None);

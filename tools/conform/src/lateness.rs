@@ -11,7 +11,7 @@ use brigade_protocol::Millis;
 /// Sampling interval.
 const TICK: Duration = Duration::from_millis(10);
 
-/// Maximum delay since the last reset, as measured by a task that should run every 10 ms.
+/// Tracks the maximum timer lag since the last reset, sampled every 10 ms.
 pub(super) struct Lateness {
     late_ms: Arc<AtomicU64>,
     task: JoinHandle<()>,

@@ -46,7 +46,7 @@ struct Args {
     /// Shell command that power-cycles the device
     #[arg(long, value_name = "COMMAND")]
     power_cycle: Option<String>,
-    /// Shell command that exits with 0 if the machine is standing still after a power cycle
+    /// Shell command that succeeds if the machine is stationary after power-cycling
     #[arg(long, value_name = "COMMAND")]
     still: Option<String>,
     /// Shell command that puts an object into the oven's first slot

@@ -53,7 +53,7 @@ impl Finding {
         matches!(self.verdict, Verdict::NotCheckable { .. })
     }
 
-    /// Returns the finding as text: the rule and its result. For a failure, the expected and actual behaviour and the trace follow.
+    /// Formats the rule and its result as text. Failures also include the expected and actual behaviour, and the trace.
     pub fn lines(&self) -> String {
         let word = match &self.verdict {
             Verdict::Passed => "passed",

@@ -97,7 +97,7 @@ mod tests {
         assert_eq!(rule("R4.2").says, sent);
         assert_eq!(rule("R10.1").says, "`ALWAYS`: stop safely, then CANCELLED.");
         assert_eq!(rule("M5").says, "Facts have the required fields, within the bounds of this table.");
-        assert_eq!(rule("R4.2").section, "what-a-device-does-all-of-it");
+        assert_eq!(rule("R4.2").section, "device-requirements");
         assert_eq!(rule("G2").says, "After a reboot, a robot reports an object in its gripper as `null`.");
     }
 

@@ -1,4 +1,4 @@
-//! Checks the format, the `rev` and the order of task states in every message from the device, whichever rule is being tested.
+//! Validates every message from the device, regardless of the rule under test. Checks the format, `rev` and task state transitions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -162,8 +162,8 @@ impl Watch {
     }
 }
 
-/// True if rule 6 allows this change. The states between two reports are not visible, so a short task may appear to go directly from
-/// waiting to ended.
+/// True if rule 6 allows this transition. Intermediate states may go unreported, so a short task can appear to jump from waiting to
+/// ended.
 fn is_forward(from: TaskState, to: TaskState) -> bool {
     match from {
         TaskState::Waiting => true,

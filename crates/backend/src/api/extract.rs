@@ -1,4 +1,4 @@
-//! Extractors for handlers: IDs, queries, JSON bodies and the caller. Each returns a problem if its input is invalid.
+//! Extractors for handlers: IDs, queries, JSON bodies and the caller. Each returns an error response if its input is invalid.
 //!
 //! Every handler that uses the backend must also take one of `Client`, `Operator` or `Caller`, which check the token. A test checks this by
 //! calling every route in the OpenAPI document without a token.

@@ -245,7 +245,7 @@ pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody
 pub struct Statistics {
     /// Number of orders in each status.
     orders: BTreeMap<String, u64>,
-    /// Totals for all kitchens. They include local orders.
+    /// Totals across all kitchens, including local orders.
     sum: BTreeMap<String, u64>,
     /// Per-kitchen counters, cumulative since each kitchen was created.
     kitchens: BTreeMap<String, BTreeMap<String, u64>>,
@@ -293,7 +293,7 @@ impl Backend {
     }
 }
 
-/// Returns a kitchen, or a problem if it is not registered.
+/// Looks up a kitchen. Fails with 404 if it is not registered.
 pub(super) async fn find(backend: &Backend, id: &protocol::Id) -> Result<KitchenRow, Problem> {
     backend.store().kitchen(id).await?.ok_or_else(|| unknown(id))
 }

@@ -125,7 +125,7 @@ pub async fn show(
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Word {
-    /// Name of the person. Default: the name of the token's holder.
+    /// Name of the person making the request. Default: the name of the token's holder.
     #[serde(default)]
     pub actor: Option<String>,
     /// Reason, at most 200 characters.
@@ -314,7 +314,7 @@ pub async fn quote(
     }))
 }
 
-/// Returns an order, or a problem if it does not exist.
+/// Looks up an order. Fails with 404 if it does not exist.
 pub(super) async fn find(backend: &Backend, id: &protocol::Id) -> Result<OrderRow, Problem> {
     backend.store().order(id).await?.ok_or_else(|| unknown(id))
 }

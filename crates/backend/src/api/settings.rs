@@ -116,8 +116,8 @@ pub async fn show_for(
     stored(&backend, id.as_str()).await
 }
 
-/// `PUT /v1/kitchens/{id}/configuration`: replaces the configuration of a single kitchen. Its recipes and settings override those for all
-/// kitchens.
+/// `PUT /v1/kitchens/{id}/configuration`: replaces the configuration of a single kitchen. Its recipes and settings override the global
+/// configuration.
 #[utoipa::path(
     put,
     path = "/v1/kitchens/{id}/configuration",

@@ -25,7 +25,7 @@ pub struct OrderView {
     pub kitchen: Option<String>,
     /// Number of times that the order has been assigned to a kitchen.
     pub assignment: u64,
-    /// True if the client cancelled the order when the kitchen might already have started it.
+    /// True if the client requested cancellation, but the kitchen may already have started the order.
     pub cancel_requested: bool,
     /// Reason for a cancellation, failure or return.
     pub reason: Option<String>,
@@ -35,7 +35,7 @@ pub struct OrderView {
     pub priority: i8,
     /// Promised time from placing the order to delivery, in milliseconds.
     pub promise_ms: u64,
-    /// Time left until the promise is due, in milliseconds; negative if overdue.
+    /// Time remaining until the promised delivery time, in milliseconds; negative if overdue.
     pub promise_in_ms: i64,
     /// Location of the client.
     pub place: Option<Place>,
@@ -197,7 +197,7 @@ impl KitchenView {
 /// A line from a kitchen's log.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct LogView {
-    /// Sequence number in the backend. `?after=` returns the lines after it.
+    /// Sequence number assigned by the backend. Pass it as `?after=` to get later lines.
     pub seq: u64,
     /// ID of the kitchen.
     pub kitchen: String,
@@ -231,7 +231,7 @@ impl LogView {
     }
 }
 
-/// A device that failed too often.
+/// A report of repeated device failures.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct EscalationView {
     /// Escalation ID.

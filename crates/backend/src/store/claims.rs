@@ -30,8 +30,8 @@ impl Store {
     }
 }
 
-/// Claims a kitchen that has no claim, or takes over an existing claim if its beat is still `seen_beat`. Returns false if another instance
-/// won the race.
+/// Claims an unclaimed kitchen, or takes over an existing claim if its beat is still `seen_beat`. Returns false if another instance won
+/// the race.
 pub async fn claim(
     connection: &mut AnyConnection,
     kitchen: &Id,

@@ -63,9 +63,10 @@ pub struct KitchenRow {
     pub beat: u64,
     /// Longest lease ever granted to the kitchen, in milliseconds.
     pub lease_ms: u64,
-    /// Incremented when the registration or one of the fields below changes.
+    /// Change counter, used to detect a stale cached row. Incremented when the kitchen is registered, updated or retired, and when
+    /// `report`, `menu`, `configuration` or `configuration_refused` changes.
     pub stamp: u64,
-    /// Identifies the series in which the kitchen's outcomes are numbered.
+    /// ID of the kitchen's current outcome series. Sequence numbers are scoped to a series.
     pub series: String,
     /// Sequence number of the last stored outcome.
     pub cursor: u64,

@@ -43,7 +43,7 @@ pub struct StoredLine {
     pub line: LogLine,
 }
 
-/// A device that failed too often.
+/// A report of repeated device failures.
 #[derive(Clone, Debug)]
 pub struct Escalation {
     /// Sequence number in this database.

@@ -57,7 +57,7 @@ impl Store {
     }
 }
 
-/// Stores the hash of a token. A token that is already stored keeps its holder.
+/// Stores the hash of a token. If the token already exists, its holder is left unchanged.
 pub async fn add_token(connection: &mut AnyConnection, token: &str, holder: &Holder, wall: u64) -> Result<(), Error> {
     let sql =
         "INSERT INTO tokens (hash, role, name, created_wall) VALUES ($1, $2, $3, $4) ON CONFLICT (hash) DO NOTHING";

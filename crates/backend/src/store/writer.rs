@@ -16,7 +16,7 @@ const QUEUE_MAX: usize = 4_096;
 
 /// Sends the job's result to the caller. The argument is the result of the commit.
 type Reply = Box<dyn FnOnce(Result<(), Error>) + Send>;
-/// Whether to keep the job's changes, and the function that sends the result to the caller.
+/// A finished job: whether to keep its changes, and its reply callback.
 type Done = (bool, Reply);
 type Job = Box<dyn for<'c> FnOnce(&'c mut AnyConnection) -> BoxFuture<'c, Done> + Send>;
 

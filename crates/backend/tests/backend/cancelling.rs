@@ -40,7 +40,7 @@ both! {
         assert_eq!(cancel(&site.first, "o1").await.1["status"], "CANCELLED");
     }
 
-    async fn cancelling_before_starting_is_acknowledged_prevents_start(site: Site) {
+    async fn cancelling_prevents_start_while_start_ack_is_pending(site: Site) {
         let mut line = site.first.register("k1").await;
         site.first.place("o1").await;
         line.turn(0).await;

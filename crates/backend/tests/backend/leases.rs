@@ -1,4 +1,4 @@
-//! Tests leases: an order moves only once it is certain that its kitchen can no longer start it.
+//! Tests leases: an order is reassigned only when its kitchen is guaranteed not to start it.
 //!
 //! The tests advance the instance's monotonic clock, so they need not wait for a lease to expire.
 

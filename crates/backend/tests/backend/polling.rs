@@ -20,7 +20,7 @@ use super::support::{Instance, Kind, Site, both, wait_for};
 struct Leader {
     kitchen: Arc<Mutex<FakeKitchen>>,
     changed: Arc<Notify>,
-    /// True if the kitchen works on its orders.
+    /// True if the kitchen is processing orders.
     works: Arc<AtomicBool>,
     /// True if the kitchen is unreachable.
     is_down: Arc<AtomicBool>,

@@ -38,7 +38,7 @@ fn operations_and_examples_in_openapi_document_are_valid() {
     described::check_document(&description().document);
 }
 
-/// Returns the method and path of every operation, with `{id}` filled in, and whether it is open.
+/// Returns the method and path of every operation, with `{id}` filled in, and whether it allows anonymous access.
 fn operations(description: &Value) -> Vec<(Method, String, bool)> {
     let mut found = Vec::new();
     for (path, item) in description["paths"].as_object().unwrap() {

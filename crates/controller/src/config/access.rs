@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::http::access::{self, FAILURES_PER_MIN, Mode, Options, REQUESTS_PER_S};
 use brigade_kitchen::TokenHash;
 
-/// Minimum length of the configured admin token, in characters: 128 bits as hexadecimal digits.
+/// Minimum length of the configured admin token, in characters (128 bits, hex-encoded).
 const TOKEN_LENGTH_MIN: usize = 32;
 
 /// API access control settings. They must be the same on every node.
@@ -75,7 +75,7 @@ impl AccessConfig {
     }
 }
 
-/// Returns the hash of the token in a file.
+/// Reads a token from a file and returns its hash.
 fn read(path: &Path) -> Result<TokenHash, String> {
     let text = std::fs::read_to_string(path);
     let text = text.map_err(|error| format!("access.admin_token_file {} can't be read: {error}", path.display()))?;

@@ -99,7 +99,7 @@ impl BackendConfig {
         }
     }
 
-    /// Returns the restrictions on changes made by the backend.
+    /// Returns the limits on what the backend may change.
     pub fn change_limits(&self) -> ChangeLimits {
         let accept_configuration = self.accept_configuration.unwrap_or(self.mode == Mode::Pull);
         ChangeLimits { margin_ms: self.lease_margin_ms, accept_configuration }

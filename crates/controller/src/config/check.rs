@@ -214,7 +214,7 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
     notes.into_iter().flatten().collect()
 }
 
-/// Returns notes on valid settings that should be reviewed before a site goes live.
+/// Returns notes on settings that are valid but should be reviewed before going live.
 pub(super) fn notes(config: &Config) -> Vec<String> {
     let (nodes, speed) = (config.nodes.len(), config.menu.speed);
     let mut notes = Vec::from_iter(match nodes {

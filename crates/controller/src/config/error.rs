@@ -55,7 +55,7 @@ pub enum Error {
     /// An address is not valid.
     #[error("{what} is {address:?}: use {form}")]
     Address {
-        /// Configuration key with the address.
+        /// Configuration key that contains the invalid address.
         what: String,
         /// Value of the key.
         address: String,

@@ -1,7 +1,7 @@
 //! Read and write helpers for request handlers. They also set the consistency headers on responses.
 //!
-//! A read waits for the read barrier unless the caller accepts stale data. A write returns after this replica has applied it. The header
-//! `brigade-index` contains the log index of the state in the response. A client that then reads the events after that index misses none.
+//! A read waits for the read barrier unless the caller accepts stale data. A write returns after this replica has applied it. The
+//! `brigade-index` header gives the log index that the response reflects. A client can follow events from that index without missing any.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use super::Api;
 use super::extract::Consistency;
 use super::problems::{Kind, Problem};
 
-/// Header with the log index of the state in the response.
+/// Header that gives the log index at which the response was read.
 pub const INDEX_HEADER: HeaderName = HeaderName::from_static("brigade-index");
 /// Response header for stale reads. It contains the maximum age of the response in milliseconds, or `unknown`.
 pub const STALENESS_HEADER: HeaderName = HeaderName::from_static("brigade-staleness-ms");
@@ -43,7 +43,7 @@ pub struct Answer<T> {
 pub enum Staleness {
     /// Maximum age in milliseconds: the time since a majority last confirmed this replica as leader.
     AtMost(u64),
-    /// Unknown, because this replica is a follower and can't know which entries it has not received yet.
+    /// The age is unknown, because a follower can't tell how far behind it is.
     Unknown,
 }
 
@@ -55,7 +55,7 @@ impl<T> Answer<T> {
 }
 
 impl<T> Answer<Option<T>> {
-    /// Returns the response, or the given problem if the body is None.
+    /// Unwraps an optional body, failing with the problem from `otherwise` if it is None.
     pub fn or(self, otherwise: impl FnOnce() -> Problem) -> Result<Answer<T>, Problem> {
         let Self { body, index, staleness, status } = self;
         Ok(Answer { body: body.ok_or_else(otherwise)?, index, staleness, status })
@@ -63,7 +63,7 @@ impl<T> Answer<Option<T>> {
 }
 
 impl<T> Answer<Result<T, Problem>> {
-    /// Returns the response, or the problem in the body.
+    /// Converts an `Answer` of a `Result` into a `Result` of an `Answer`.
     pub fn transpose(self) -> Result<Answer<T>, Problem> {
         let Self { body, index, staleness, status } = self;
         Ok(Answer { body: body?, index, staleness, status })

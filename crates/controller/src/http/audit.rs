@@ -1,5 +1,5 @@
-//! Searches the audit log, which shows who made each request, when and why, and its outcome. Reads the archive backwards, because the newest records
-//! are needed most often.
+//! Searches the audit log, which records the actor, time, reason and outcome of each request. The archive is scanned backwards, because most queries
+//! are for recent records.
 
 use std::io;
 
@@ -24,7 +24,7 @@ use super::views::words::AuditOutcomeWord;
 const PAGE_MAX: usize = 500;
 /// Maximum number of records scanned per request, whether they match or not.
 const SCANNED_MAX: usize = 10_000;
-/// Maximum clock skew between replicas that a search by time tolerates, in milliseconds. Records are sorted by log index, not by time.
+/// Allowance for clock skew between replicas when searching by time, in milliseconds. Records are sorted by log index, not by time.
 const CLOCK_SKEW_MS_MAX: u64 = 600_000;
 
 /// Query parameters, such as `?actor=ann&object=devices/oven1&from=2026-07-01&limit=50`.

@@ -34,7 +34,7 @@ impl From<AnswerError> for Problem {
     }
 }
 
-/// Returns the restrictions on changes made by the backend, or the problem `not-polled` if the kitchen is not in poll mode.
+/// Returns the limits on what the backend may change. Fails with `not-polled` if the kitchen is not in poll mode.
 fn change_limits(api: &Api) -> Result<ChangeLimits, Problem> {
     let refusal = || {
         Problem::new(Kind::NotPolled, "set `mode = \"poll\"` under [backend] in the configuration files of all nodes")
@@ -47,7 +47,7 @@ fn change_limits(api: &Api) -> Result<ChangeLimits, Problem> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct Wait {
-    /// How long to wait if no outcomes are pending, in milliseconds. Values above 6000 are treated as 6000.
+    /// Long-poll timeout if no outcomes are pending, in milliseconds. Capped at 6000.
     #[serde(default)]
     wait_ms: u64,
 }

@@ -150,7 +150,7 @@ pub async fn transfer(
     Ok(api.read_now(|_, _| TransferView { leader }))
 }
 
-/// Maximum length of a refusal in the audit log, in characters.
+/// Maximum length of an error message in the audit log, in characters.
 const REFUSAL_LENGTH_MAX: usize = 500;
 
 /// Maximum time that one request waits for a new replica to catch up. The client then retries. Must be shorter than a follower's timeout for
@@ -330,7 +330,7 @@ pub async fn maintenance(
 ) -> Result<Answer<ClusterView>, Problem> {
     let MaintenanceBody { node, on, actor, reason } = body;
     let said = Word { actor, reason };
-    // This is recorded as a leadership transfer, because replicas of all versions can read such a record. The `change` field marks it as maintenance.
+    // Record this as a leadership transfer, so that replicas of any version can decode it. The `change` field marks it as maintenance.
     let change = format!("maintenance of node {node} {}", if on { "begins" } else { "ends" });
     let (asked, act) = (AuditContext { change, ..requester.audit_context(&said)? }, Act::Transfer { to: None });
     api.note(&asked, act.clone(), None).await?;
@@ -353,7 +353,7 @@ impl Api {
         self.write(asked.clone(), Command::NoteAct { act, refused }).await.map(drop)
     }
 
-    /// Records in the audit log that a cluster change failed, if entries can still be committed. Returns the error as a problem.
+    /// Records a failed cluster change in the audit log (best effort), and converts the error into a problem.
     async fn note_refusal<E: ToString + Into<Problem>>(&self, asked: &AuditContext, act: Act, error: E) -> Problem {
         let refused = Some(error.to_string().chars().take(REFUSAL_LENGTH_MAX).collect());
         if let Err(problem) = self.note(asked, act, refused).await {

@@ -30,7 +30,7 @@ pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Respo
     let begun = Instant::now();
     let method = request.method().clone();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());
-    // The state that the handler reads is at least this recent.
+    // Lower bound on the log index that the handler will see.
     let index = api.node().applied_index();
     let mut response = if route == super::events::PATH {
         origin::check_origin(&api, request, next).await

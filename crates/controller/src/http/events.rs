@@ -59,8 +59,8 @@ pub struct EventsQuery {
     #[serde(default)]
     #[param(minimum = 1, maximum = 1_000)]
     limit: Option<usize>,
-    /// With `stale`, a replica returns events even if it has lost contact with the other replicas. By default, it then returns 503 and ends its
-    /// streams.
+    /// Use `stale` to keep receiving events from a replica that has lost contact with the others. By default, such a replica returns 503 and
+    /// closes its streams.
     #[serde(default)]
     #[param(inline)]
     consistency: Consistency,
@@ -223,7 +223,7 @@ impl Tail {
         let _ = self.stop.run_until_cancelled(sleep(pause)).await;
     }
 
-    /// Returns the next entries with events. Empty if there are none by the deadline, or if the process is stopping.
+    /// Waits for the next entries that have events. Returns an empty list on timeout or shutdown.
     async fn next_until(&mut self, until: Instant, limit: usize) -> Result<Vec<Line>, EventsError> {
         loop {
             let entries = self.page(limit).await?;

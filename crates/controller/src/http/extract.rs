@@ -26,14 +26,14 @@ pub struct PizzaPath {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Consistency {
-    /// The response includes every change that any replica confirmed before the request.
+    /// The response reflects every write acknowledged by any replica before the request.
     #[default]
     Linearizable,
-    /// The response is immediate and contains this replica's state, which may be out of date.
+    /// The replica responds immediately from its local state, which may be out of date.
     Stale,
 }
 
-/// Query parameters for reads that have no other parameters.
+/// Query parameters for reads that accept only `consistency`.
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -55,7 +55,7 @@ pub fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &st
     key.parse().map_err(|e: T::Err| Problem::new(Kind::BadId, e))
 }
 
-/// Returns the text, or a problem if it is too long for the audit log.
+/// Checks that the text fits the audit log's length limit, and returns it unchanged.
 pub fn at_most(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
     if text.chars().count() <= characters_max {
         return Ok(text);

@@ -164,7 +164,8 @@ async fn read_body(
     Ok((bytes.into(), permit))
 }
 
-/// Waits for a permit for a large body. Gives up well before the request times out, so that the client still learns that nothing was written.
+/// Acquires a permit for a large body. Gives up well before the request times out, so that the client can still be told that nothing was
+/// written.
 async fn acquire_large_body_permit(api: &Api) -> Result<OwnedSemaphorePermit, Problem> {
     let permit = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_owned()).await;
     let full = || {

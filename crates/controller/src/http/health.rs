@@ -13,7 +13,7 @@ use super::views::cluster::ReadyView;
 /// Maximum apply lag, in committed entries, for a replica to count as ready.
 const BEHIND_MAX: u64 = 1_000;
 
-/// Grace period on top of the election time, in milliseconds. It keeps a follower ready while the leader is silent during a normal failover.
+/// Grace period on top of the election timeout, in milliseconds, so that followers stay ready during a normal failover.
 const SILENCE_MS: u64 = 1_000;
 
 /// `GET /livez`: checks whether this replica is running.
@@ -90,7 +90,7 @@ pub(super) async fn cut_off(api: &Api) -> Option<String> {
     if !node.is_leading() && status.leader.is_some() && silence_ms > lease_ms + SILENCE_MS {
         return Some(format!("the last known leader has been silent for {silence_ms} ms"));
     }
-    // A leader that has been cut off still considers itself the leader.
+    // A partitioned leader still considers itself the leader.
     let is_deposed = node.is_leading() && node.quorum_age_ms().is_none_or(|age| age > lease_ms);
     is_deposed.then(|| "this replica was the leader, but can no longer reach a majority of the replicas".to_owned())
 }

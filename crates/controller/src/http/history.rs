@@ -1,4 +1,4 @@
-//! The history of an order.
+//! Handler for an order's history.
 
 use axum::extract::State;
 

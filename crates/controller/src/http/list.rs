@@ -139,7 +139,7 @@ impl Page {
             };
             for (key, value) in rows {
                 let Some(number) = number_of(&key) else {
-                    // This key is after the last order number, so no archived orders follow.
+                    // The scan has passed the last order key, so there are no more archived orders.
                     found.scanned_upto = None;
                     return Ok(found);
                 };

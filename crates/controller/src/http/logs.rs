@@ -20,7 +20,7 @@ use super::extract::Query;
 use super::problems::{Kind, Problem};
 use super::views::log::{LogPage, LogView};
 
-/// Maximum number of lines per page. A page always includes all lines of its last log index, so it can contain a few more.
+/// Maximum number of lines per page. This is a soft limit, because a log entry is never split across pages.
 const PAGE_MAX: usize = 1_000;
 /// Maximum number of log entries scanned per request, whether they match or not. A page may therefore be short even if more pages follow.
 const SCANNED_MAX: usize = 10_000;
@@ -42,7 +42,8 @@ pub struct LogQuery {
     /// Value of `next` from the previous page. Default: start with the oldest line that is still stored.
     #[serde(default)]
     after: Option<u64>,
-    /// Maximum number of lines to return. Default: 100. A page can have a few more, because it includes all lines of its last log entry.
+    /// Maximum number of lines to return. Default: 100. A page may slightly exceed the limit, because a log entry is never split across
+    /// pages.
     #[serde(default)]
     #[param(minimum = 1, maximum = 1_000)]
     limit: Option<usize>,

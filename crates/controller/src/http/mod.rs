@@ -59,12 +59,10 @@ use problems::{Kind, Problem};
 
 pub use brigade_web::{Limits, serve, serve_with};
 
-/// The kitchen's name and the program's version, which the API returns.
+/// Kitchen name and software version, as reported by the API.
 #[derive(Clone, Debug)]
 pub struct ClusterInfo {
-    /// The kitchen's name.
     pub kitchen: String,
-    /// The program's version.
     pub version: String,
 }
 
@@ -84,7 +82,8 @@ pub struct Sources {
     pub dialer: Dialer,
     /// Authentication mode and rate limits.
     pub access: access::Options,
-    /// Restrictions on changes made by the backend in poll mode. None: the kitchen is not in poll mode, so it refuses the exchange.
+    /// Limits on what the backend may change in poll mode. None if the kitchen is not in poll mode, in which case exchange requests
+    /// are rejected.
     pub polled: Option<ChangeLimits>,
     /// Metrics of this process, from its recorder.
     pub more_metrics: Option<MoreMetrics>,
@@ -120,8 +119,8 @@ struct Inner {
 /// replica has failed. A stream uses about 18 KiB of memory (figures in docs/orders/api.md).
 const STREAMS_MAX: usize = 2_048;
 
-/// Maximum number of open connections to the API of one replica. This is enough for all event streams and the same number of other
-/// connections. Further connections wait to be accepted.
+/// Maximum number of open API connections per replica: twice `STREAMS_MAX`, to leave room for other requests. Further connections
+/// wait to be accepted.
 pub const CONNECTIONS_MAX: usize = 4_096;
 
 impl Api {

@@ -1,4 +1,4 @@
-//! Places, shows, cancels and collects orders. `list` lists orders, and `history` shows the history of one order.
+//! Handlers for placing, fetching, cancelling and collecting orders. See also `list` and `history`.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -247,8 +247,8 @@ impl Api {
         seen.map(|_| archived.as_ref().map(closed)).or(|| unknown(id))
     }
 
-    /// Refuses new orders while the disk is nearly full. A full disk would stop this replica before it finishes the orders that it has accepted.
-    /// Requests for orders that were accepted earlier are not refused, so that retries still succeed.
+    /// Rejects new orders while the disk is nearly full. A full disk would stop this replica before it finishes its open orders. Retries of
+    /// previously accepted orders still succeed.
     fn refuse_if_disk_nearly_full(&self, id: &OrderId) -> Result<(), Problem> {
         let space = self.node().space_for_an_order();
         let is_known = || self.node().with_kitchen(|kitchen| kitchen.order(id).is_some());

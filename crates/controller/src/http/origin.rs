@@ -31,7 +31,7 @@ enum Page {
     Foreign,
 }
 
-/// Handles requests from pages of this kitchen, and refuses writes from other pages.
+/// Allows requests from this kitchen's own web page, and rejects writes from other origins.
 pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
     let Some(origin) = request.headers().get(header::ORIGIN).cloned() else {
         return access::guard(api, request, next).await;

@@ -14,7 +14,7 @@ use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::pizza::PizzaView;
 
-/// `GET /v1/pizzas/{id}`: returns one pizza, including its location and the time until it is done and until it burns.
+/// `GET /v1/pizzas/{id}`: returns one pizza, including its location, remaining baking time and time until it burns.
 #[utoipa::path(
     get,
     path = "/v1/pizzas/{id}",

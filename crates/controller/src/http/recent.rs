@@ -39,7 +39,7 @@ pub struct Recent(Mutex<Window>);
 
 #[derive(Default)]
 struct Window {
-    /// `lines` contains all entries with events whose log index is above `after` and at most `upto`.
+    /// Exclusive lower bound of the cached range. `lines` holds every entry with events in `(after, upto]`.
     after: u64,
     upto: u64,
     lines: VecDeque<Line>,
@@ -61,7 +61,7 @@ impl Recent {
 impl Window {
     async fn read_on(&mut self, node: &RaftNode, upto: u64) {
         if upto - self.upto > INDEXES_KEPT {
-            // Nothing has been read for a while. Skip the entries that are too old to be kept.
+            // The cache has been idle and has fallen behind. Skip entries that would be evicted anyway.
             *self = Self { after: upto - INDEXES_KEPT, upto: upto - INDEXES_KEPT, lines: VecDeque::new() };
         }
         let (node, after) = (node.clone(), self.upto);

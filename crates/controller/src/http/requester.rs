@@ -65,12 +65,12 @@ impl Requester {
         Self { caller, word }
     }
 
-    /// Returns the audit data with the name and reason from the headers.
+    /// Builds the audit context from the name and reason in the headers.
     pub fn context_from_headers(&self) -> Result<AuditContext, Problem> {
         self.audit_context(&Word::default())
     }
 
-    /// Returns the audit data with the name and reason from the body. Values that are missing from the body are taken from the headers.
+    /// Builds the audit context from the name and reason in the body, falling back to the headers.
     pub fn audit_context(&self, said: &Word) -> Result<AuditContext, Problem> {
         let said_or = |said: &Option<String>, header: &Option<String>| {
             said.clone().filter(|said| !said.trim().is_empty()).or_else(|| header.clone())

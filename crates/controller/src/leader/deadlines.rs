@@ -15,10 +15,10 @@ use brigade_replica::RaftNode;
 /// Maximum time to sleep. This limits the delay after a missed wake-up.
 const SLEEP_MAX: Duration = Duration::from_secs(1);
 
-/// Backoff after an entry that did not clear its deadline, so that repeated entries do not flood the log.
+/// Backoff if a deadline is still due after a proposal, so that retries do not flood the log.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Maximum time without an entry while a deadline is pending.
+/// Maximum interval between log entries while a deadline is pending.
 const QUIET_MAX: Duration = Duration::from_secs(5);
 
 /// Proposes `DeadlinesDue` whenever the earliest deadline has passed. Runs until a proposal fails, which ends the

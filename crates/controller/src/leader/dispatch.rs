@@ -19,7 +19,8 @@ pub const REPEAT_MS: Millis = 1_000;
 /// Minimum interval between two requests for a device's state or facts, in milliseconds.
 pub const ASK_MS: Millis = 400;
 
-/// Lowest `n` for IDs of messages that do not come from the log. High enough to avoid collisions with instruction IDs.
+/// First sequence number (`n`) for messages that do not come from the log. High enough to avoid collisions with
+/// instruction IDs.
 const QUESTIONS_FROM: u32 = 1 << 24;
 
 /// One message to a device.

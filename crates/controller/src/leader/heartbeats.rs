@@ -115,8 +115,8 @@ pub async fn ask_others(http: &reqwest::Client, urls: &[String]) -> Vec<Heartbea
     asked.join_all().await.into_iter().flatten().collect()
 }
 
-/// Combines the replicas' reports. For each device, returns the time when any of the replicas last heard from it. The
-/// ages in the reports are relative to `asked_at`.
+/// Merges the replicas' reports, keeping the latest heartbeat time for each device. The ages in the reports are
+/// relative to `asked_at`.
 pub fn merged(reports: &[HeartbeatReport], asked_at: Millis) -> BTreeMap<DeviceId, Millis> {
     let mut heard: BTreeMap<DeviceId, Millis> = BTreeMap::new();
     for (device, age) in reports.iter().flat_map(|t| &t.ages_ms) {

@@ -62,7 +62,7 @@ pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Opti
         propose_setup(shared, Command::LimitBakes { bake_ms_max }).await;
     }
     let Some(settings) = deferred.take_if(|settings| settings.since() <= rules) else { return };
-    // Changes that an operator has made in the meantime are kept.
+    // Don't overwrite changes that an operator has made in the meantime.
     if present == settings.under(Rules::FIRST) {
         propose_setup(shared, Command::Configure { settings }).await;
     }

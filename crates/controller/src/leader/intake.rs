@@ -19,7 +19,7 @@ pub enum Meaning {
     Record(Command),
     /// Nothing more to do. `memory` is already up to date.
     Nothing,
-    /// An announcement of the node in charge.
+    /// A message announcing which node is in charge.
     Leader(protocol::Leader),
 }
 
@@ -89,8 +89,8 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     Meaning::Record(Command::RecordReport { device: device.clone(), report })
 }
 
-/// Adds ages to the tasks in a report: the time since each task began, and the time since it ended. If the device does
-/// not report these times, the longest possible ages are assumed.
+/// Annotates each task in a report with how long ago it started and ended. Falls back to an upper bound if the device
+/// does not report these times.
 fn with_ages(report: Report, state: &State, pulse: Option<&Pulse>, mono: Millis) -> Report {
     let pulse = pulse.filter(|pulse| pulse.boot == report.boot);
     let longest_ms = pulse.and_then(|pulse| pulse.known_ms).map_or(SPAN_MS_MAX, |at| mono.saturating_sub(at));

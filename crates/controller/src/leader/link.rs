@@ -21,7 +21,7 @@ use brigade_protocol::{Leader, LeaderState, Payload, Topic, controller_filters, 
 
 use super::Options;
 
-/// A received message, with its broker and a publisher that can acknowledge it.
+/// A received message, with the broker it came from and a handle for acknowledging it.
 pub struct Inbound {
     /// Index of the broker, in configuration order.
     pub link: usize,
@@ -55,8 +55,7 @@ impl Link {
         Self { url: url.to_owned(), publisher: Mutex::new(None), subscribed_at: AtomicU64::new(0) }
     }
 
-    /// Returns the time when the broker confirmed the subscriptions of the current connection. None while there is no
-    /// connection.
+    /// Returns when the current connection received its SUBACK, or None if disconnected.
     pub fn subscribed_at(&self) -> Option<u64> {
         Some(self.subscribed_at.load(Ordering::Acquire)).filter(|at| *at > 0)
     }
@@ -94,8 +93,7 @@ impl Links {
         self.links.iter()
     }
 
-    /// Returns the time when the subscriptions of the most recent connection were confirmed. None if no broker is
-    /// connected.
+    /// Returns the time of the latest SUBACK across all connections, or None if no broker is connected.
     pub fn subscribed_at(&self) -> Option<u64> {
         self.links.iter().filter_map(Link::subscribed_at).max()
     }

@@ -9,7 +9,7 @@ use brigade_protocol::Heartbeat;
 /// Maximum number of devices to track, so that a flood of unknown devices can't exhaust memory.
 pub const DEVICES_MAX: usize = 1_000;
 
-/// Data from the latest heartbeats that this node has received from a device.
+/// A device's status according to its latest heartbeats.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Pulse {
     /// Time when the last heartbeat arrived, in milliseconds (this machine's CLOCK_BOOTTIME).
@@ -22,11 +22,11 @@ pub struct Pulse {
     pub rev: u64,
     /// True if the device's will message has arrived since its last heartbeat.
     pub will_arrived: bool,
-    /// The device's uptime when its last heartbeat arrived, in milliseconds. The uptime in a delayed heartbeat is too
-    /// low, so a higher value is used if it can be calculated from an earlier heartbeat.
+    /// The device's uptime when its last heartbeat arrived, in milliseconds. A delayed heartbeat understates the
+    /// uptime, so the value extrapolated from earlier heartbeats is used if it is higher.
     pub up_ms: Millis,
-    /// Arrival time of the last heartbeat whose revision had already been proposed in this tenure. Any change in a
-    /// newer revision happened later.
+    /// Last time a heartbeat confirmed that the state proposed in this tenure was still current. Any newer state change
+    /// happened after this time.
     pub known_ms: Option<Millis>,
 }
 
@@ -68,7 +68,7 @@ pub struct Memory {
     pub reports: BTreeMap<DeviceId, Report>,
     /// Boot ID and number of each device's current connection, to recognize will messages from older connections.
     pub connections: BTreeMap<DeviceId, (u64, u64)>,
-    /// Last time at which all devices were silent, which points to a broker outage (CLOCK_BOOTTIME).
+    /// When all devices were last found to be silent (CLOCK_BOOTTIME). Such silence suggests a broker outage.
     pub all_silent_at: Millis,
     /// Zones on hold, as last published in this tenure.
     pub held_zones: BTreeSet<String>,
@@ -85,7 +85,7 @@ impl Memory {
             && known(self.refused.len(), self.refused.contains_key(device))
     }
 
-    /// Records a heartbeat, and whether the state revision in it has already been proposed.
+    /// Records a heartbeat. Advances `known_ms` if the heartbeat's state revision has already been proposed.
     pub fn note_pulse(&mut self, device: &DeviceId, beat: &Heartbeat, link: usize, mono: Millis) {
         let mut pulse = Pulse::of(beat, link, mono, self.pulses.get(device));
         if self.reports.get(device).is_some_and(|report| report.boot == beat.boot && report.rev >= beat.rev) {

@@ -19,8 +19,8 @@ pub const LOST_MS: Millis = 5_000;
 /// protocol): a random wait of up to a second, and a connection attempt.
 const SWITCH_BROKER_MS: Millis = 2_000;
 
-/// Tolerance for deciding that devices fell silent together. Their last heartbeats may be this far apart, plus one
-/// heartbeat interval.
+/// Devices are considered to have fallen silent together if their last heartbeats are within one heartbeat interval
+/// plus this margin.
 const SAME_TIME_MS: Millis = 1_000;
 
 /// If all devices fall silent together, assume a broker outage for at most this long, in milliseconds.
@@ -29,7 +29,7 @@ const BROKERS_SILENT_MS: Millis = 60_000;
 /// The node in charge hands over after this long without a broker connection, in milliseconds.
 pub const NO_BROKER_MS: Millis = 2_000;
 
-/// The node in charge hands over if it hears from fewer devices than another replica for this long, in milliseconds.
+/// How long the node in charge may hear from fewer devices than another replica before it hands over, in milliseconds.
 pub const DEAF_MS: Millis = 5_000;
 
 /// Input to the device liveness check. All times are in milliseconds (this machine's CLOCK_BOOTTIME).
@@ -39,14 +39,13 @@ pub struct MonitorInput {
     pub mono: Millis,
     /// Time when this node took charge.
     pub in_charge_since: Millis,
-    /// Time when the subscriptions of the most recent broker connection were confirmed. None while there is no
-    /// connection.
+    /// Time of the latest SUBACK across all broker connections. None if no broker is connected.
     pub subscribed_at: Option<Millis>,
     /// Time when another replica last heard from each device.
     pub others: BTreeMap<DeviceId, Millis>,
 }
 
-/// Returns the devices whose recorded `Life` is out of date, with their new values.
+/// Returns the new `Life` of each device whose liveness has changed.
 pub fn judge(kitchen: &Kitchen, memory: &Memory, hearing: &MonitorInput) -> Vec<(DeviceId, Life)> {
     let listening_since = hearing.subscribed_at.unwrap_or(0).max(hearing.in_charge_since);
     let (lost_since, patience_ms) = match hearing.subscribed_at {
@@ -91,8 +90,8 @@ fn fell_silent_at_same_time(kitchen: &Kitchen, memory: &Memory, hearing: &Monito
     alive.len() > 1 && last - first <= beat_ms + SAME_TIME_MS && !alive.iter().any(has_will)
 }
 
-/// Returns the longest time that a baked pizza may stay in its oven, up to `BROKERS_SILENT_MS`. A shorter outage need
-/// not burn any pizzas.
+/// Returns the longest `window_ms` on the menu, capped at `BROKERS_SILENT_MS`. Pizzas may survive a shorter outage
+/// without burning.
 fn longest_window_ms(kitchen: &Kitchen) -> Millis {
     kitchen.recipes().map(|recipe| recipe.window_ms).max().unwrap_or(0).min(BROKERS_SILENT_MS)
 }
@@ -151,7 +150,7 @@ pub fn judge_one(
 pub enum Impaired {
     /// This node has had no broker connection for `NO_BROKER_MS`, and another node has one.
     NoBroker,
-    /// Another replica has heard from more devices than this node for `DEAF_MS`.
+    /// This node has been hearing from fewer devices than another replica for `DEAF_MS`.
     Deaf,
 }
 

@@ -4,8 +4,8 @@ use brigade_kitchen::{Millis, NodeId};
 
 use super::heartbeats::HeartbeatReport;
 
-/// Minimum length of a tenure before a handover due to lack of disk space, in milliseconds. Without it, replicas whose
-/// disks are filling up would keep handing over to each other.
+/// Minimum time in charge before handing over because of low disk space, in milliseconds. Prevents leadership from
+/// flapping between replicas whose disks are filling up.
 pub const TENURE_MS_MIN: Millis = 2_000;
 
 /// Returns the nodes whose disks are nearly full.
@@ -16,8 +16,7 @@ pub fn nodes_low_on_disk(own: NodeId, is_low: bool, others: &[HeartbeatReport]) 
     low
 }
 
-/// Returns the node that should take charge instead of this one: one that has free disk space and is connected to a
-/// broker. None if this node should stay in charge.
+/// Picks a successor with free disk space and a broker connection. Returns None if this node should stay in charge.
 pub fn successor(is_low: bool, in_charge_ms: Millis, others: &[HeartbeatReport]) -> Option<NodeId> {
     let has_room = |t: &&HeartbeatReport| t.listening && !t.storage_low && t.node != 0;
     others.iter().find(has_room).map(|t| t.node).filter(|_| is_low && in_charge_ms >= TENURE_MS_MIN)

@@ -1,8 +1,8 @@
 //! Raises the rules version as soon as all members support a newer one.
 //!
-//! The version is not raised if this process has not heard from a member yet, or if a member is down and last ran an
-//! older release. That member must be able to come back and continue. If it will not come back, an operator must remove
-//! it from the cluster.
+//! A member blocks the upgrade if it has not reported to this process yet, or if it is down and last ran an older
+//! release. This ensures that the member can rejoin. If it is gone for good, an operator must remove it from the
+//! cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,13 +29,13 @@ pub fn due(
     known.min().filter(|known| *known > current)
 }
 
-/// Runs for the whole tenure. `deferred` contains the settings for a new kitchen that need a newer rules version.
+/// Runs for the whole tenure. `deferred` holds any initial settings that are waiting for a newer rules version.
 pub async fn run(shared: Arc<Shared>, mut deferred: Option<Settings>) {
     loop {
         initial_setup::apply_deferred_settings(&shared, &mut deferred).await;
         if shared.node.with_kitchen(Kitchen::rules) >= shared.node.options().rules_max {
-            // This node must not use a newer rules version, so there is nothing left to wait for. Waiting on
-            // `watch_status` would wake this task for every entry.
+            // This node is already at its highest allowed rules version, so there is nothing left to wait for. Waiting
+            // on `watch_status` would wake this task for every entry.
             return std::future::pending().await;
         }
         if !raise_version(&shared).await {

@@ -88,8 +88,8 @@ fn meaning_of(shared: &Shared, inbound: &Inbound) -> Result<Meaning, brigade_pro
     read(&kitchen, &mut memory, inbound.link, &topic, payload, retained, boottime_ms())
 }
 
-/// Records a report, and acknowledges the message to the broker after the commit. Returns false if it is unknown
-/// whether the entry was committed.
+/// Records a report, and acknowledges the message to the broker after the commit. Returns false if the proposal's
+/// outcome is unknown.
 async fn record(shared: Arc<Shared>, command: Command, inbound: Inbound) -> bool {
     match shared.propose(command.clone()).await {
         Some(Reply::Refused(refusal)) => {

@@ -14,7 +14,7 @@ pub struct Status {
     pub brokers: Vec<BrokerStatus>,
     /// State of the connection to the main backend. None before the first exchange.
     pub backend: Option<BackendStatus>,
-    /// Number of tenures that this process has begun.
+    /// Number of times this process has taken charge.
     pub tenures: u64,
     /// Number of instructions published by this process, including retransmissions.
     pub instructions_published: u64,

@@ -221,7 +221,7 @@ impl Tenure {
     }
 }
 
-/// Waits until another node leads, or until another tenure has begun according to the log.
+/// Waits until another node becomes the leader, or the log shows that a new tenure has begun.
 async fn wait_until_replaced(shared: &Shared) {
     let mut applied = shared.node.applied_watch();
     let mut leading = shared.node.watch_status();

@@ -439,8 +439,8 @@ fn tracking_of_unknown_devices_is_bounded() {
     );
 }
 
-/// Returns the `Ages` in the report of a finished task, with rules version `SAFE_FOOD`. `up_ms` contains the device's
-/// uptime at the start and at the end of the task, or None if the device does not report it.
+/// Returns the `Ages` computed for a finished task under rules version `SAFE_FOOD`. `up_ms` is the device's uptime at
+/// the start and end of the task, if reported.
 fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
     let mut scene = Scene::new();
     scene.apply_in_tenure(Command::RaiseRules { to: Rules::SAFE_FOOD });

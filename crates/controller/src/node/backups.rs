@@ -150,8 +150,8 @@ pub fn file_name(owner: &str, wall: u64) -> String {
     format!("{owner}-{time}Z.backup")
 }
 
-/// Returns how long to wait until the next backup is due. If the newest backup appears to be from the future, because a
-/// clock was wrong, the next one is due immediately.
+/// Returns the time until the next backup is due. If clock skew has left the newest backup with a future timestamp, the
+/// next one is due immediately.
 fn time_until_due(newest: Option<SystemTime>, now: SystemTime, every: Duration) -> Duration {
     let age = newest.and_then(|newest| now.duration_since(newest).ok());
     age.map_or(Duration::ZERO, |age| every.saturating_sub(age))

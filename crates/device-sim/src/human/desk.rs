@@ -1,7 +1,7 @@
 //! State shared by the tablet's page and the session: the current task, the person's responses, and whether the person is present.
 //!
-//! The person is considered present while the page polls, and gets tasks only while present. Nothing here sends messages or reads a clock.
-//! The session decides which tasks may start and when they are over.
+//! The person counts as present while the page is polling, and receives tasks only then. This module sends no messages and reads no clock.
+//! The session decides when tasks may start and when they end.
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
@@ -29,7 +29,7 @@ pub enum PersonAnswer {
     Stopped,
 }
 
-/// Reason for rejecting a response. The tablet shows these texts, so they are full sentences.
+/// Reason for rejecting a response. The messages are full sentences because they appear on the tablet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
     /// The task has ended, or this response is not valid in its current state.
@@ -46,14 +46,14 @@ pub enum Refused {
 /// The person's availability, based on whether they accept work and whether the page is polling.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Presence {
-    /// The person does not accept work.
+    /// The person is not accepting work.
     #[default]
     Paused,
-    /// Several tasks in a row expired unanswered. The person must confirm that they still accept work.
+    /// Several consecutive tasks expired unanswered. The person must confirm that they are still available.
     Unresponsive,
-    /// The person accepts work, but the page is not polling.
+    /// The person is accepting work, but the page is not polling.
     Away,
-    /// The person accepts work, and the page is polling.
+    /// The person is accepting work, and the page is polling.
     Present,
 }
 
@@ -64,7 +64,7 @@ impl Presence {
     }
 }
 
-/// Connection status, shown as a light.
+/// Connection status, shown as an indicator light.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Light {
@@ -99,7 +99,7 @@ pub struct Desk {
     seen_at: Option<Millis>,
 }
 
-/// Shared access to the tablet's state. Each change increments a revision number, which the page uses for long polling.
+/// Shared handle to the tablet's state. Each change increments a revision number, which the page uses for long polling.
 #[derive(Debug, Default)]
 pub struct Shared {
     desk: Mutex<Desk>,
@@ -225,7 +225,7 @@ impl Desk {
 
 /// Methods called on behalf of the session.
 impl Desk {
-    /// Advances time. If the page has not polled for too long, the person is considered away.
+    /// Advances time, and marks the person as away if the page has stopped polling.
     pub fn pass_time(&mut self, now: Millis) {
         let polls = self.seen_at.is_some_and(|at| now < at.saturating_add(AWAY_MS));
         if self.presence.accepts_work() {
@@ -255,8 +255,7 @@ impl Desk {
         self.stops = self.task.as_ref().is_some_and(|task| task.order.attempt == *attempt);
     }
 
-    /// Updates the displayed task. If the previous task has disappeared without a response from the person, it has timed out or has been
-    /// cancelled.
+    /// Updates the displayed task. A task that disappears without a response from the person has either timed out or been cancelled.
     pub fn show_task(&mut self, open: Option<OpenTask>) {
         // Returns true if the person has just ended this task, but the session has not processed the event yet.
         let ended = |task: &OpenTask| {

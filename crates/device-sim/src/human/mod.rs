@@ -46,7 +46,7 @@ pub struct Options {
     pub device: runtime::Options,
     /// Access rules for the page.
     pub doors: PageAccess,
-    /// True if the other devices are simulated. The person's actions are then applied to their world.
+    /// True if the other devices are simulated. The person's actions are then applied to the simulated world.
     pub is_simulated: bool,
 }
 

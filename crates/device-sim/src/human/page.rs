@@ -100,7 +100,7 @@ struct DeskQuery {
     after: Option<u64>,
 }
 
-/// Returns the tablet's state after its next change or after a timeout. The request also counts as a sign that the person is present.
+/// Long-polls for the tablet's state, returning on the next change or on timeout. Each request also counts as a presence signal.
 async fn look(State(tablet): State<Tablet>, Query(query): Query<DeskQuery>) -> Response {
     let mut changes = tablet.desk.changes();
     tablet.desk.change(|desk| desk.record_poll(clock::boottime_ms()));

@@ -1,4 +1,4 @@
-//! Presents a person to the session as a device. A task starts or ends when the person reports it on the tablet.
+//! Implements `Device` for a person. A task starts or ends when the person reports it on the tablet.
 
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
-//! The stations at which a person can replace a device. This module defines their actions, the possible failure reasons, and whether the
-//! person holds the pizza after each action.
+//! Defines the stations where a person can stand in for a device, including each station's actions and failure reasons. Also specifies
+//! whether an action leaves the pizza in the person's hands.
 //!
-//! A person works at only one station. Someone with free hands must take each pizza out of its oven in time. A person who worked at all
-//! stations might be holding dough at that moment, and the pizza would burn.
+//! A person works at only one station. Otherwise they might be holding dough when a pizza is due out of the oven, and the pizza would
+//! burn.
 
 use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, HEARTBEAT_MS, Id, Millis, ORPHAN_MS};
 
@@ -24,7 +24,7 @@ pub struct Reason {
     pub code: &'static str,
     /// Label of the button.
     pub text: &'static str,
-    /// True if the person's hands are empty afterwards. If false, the person still holds the pizza if they held it before.
+    /// True if this failure leaves the person empty-handed. Otherwise they keep any pizza they were holding.
     #[serde(skip)]
     pub empties: bool,
 }
@@ -37,7 +37,7 @@ const SPOILT: Reason = Reason { code: "SPOILT", text: "It is ruined", empties: f
 const MISSING: Reason = Reason { code: "MISSING", text: "Something is missing", empties: true };
 /// The destination is occupied.
 const BLOCKED: Reason = Reason { code: "BLOCKED", text: "The way is blocked", empties: false };
-/// The source place is empty.
+/// There is no pizza to pick up.
 const NOTHING_THERE: Reason = Reason { code: "NOTHING_THERE", text: "No pizza there", empties: true };
 
 impl Station {
@@ -79,7 +79,7 @@ fn facts_of(action: Action) -> ActionFacts {
     ActionFacts { name: action.into(), idem: action == Action::Inspect, cancel, typ_ms, max_ms: 3 * typ_ms }
 }
 
-/// Returns the possible reasons why an action can fail.
+/// Returns the possible failure reasons for an action.
 pub fn reasons(action: Action) -> &'static [Reason] {
     match action {
         Action::Prep => &[SPOILT, DROPPED, MISSING],

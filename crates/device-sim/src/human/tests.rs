@@ -14,7 +14,7 @@ use brigade_protocol::{
 
 const BOOT: u64 = 7;
 
-/// A person with a session, and a simulated controller whose leases list every instruction that it has sent.
+/// Test fixture: a person's session and a fake controller that grants a lease for every instruction it sends.
 struct Bench {
     person: Person,
     session: Session,

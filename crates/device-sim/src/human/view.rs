@@ -1,4 +1,4 @@
-//! The page's data as JSON. Times are relative to the current time, so it does not matter if the tablet's clock is wrong.
+//! JSON view model for the tablet page. Times are relative to now, so clock skew on the tablet is harmless.
 
 use serde::Serialize;
 
@@ -6,7 +6,7 @@ use super::desk::{Desk, Light, Presence};
 use super::station::{Reason, Station, reasons};
 use brigade_protocol::{Action, Millis, TaskStart, TaskState};
 
-/// Identity of the device, and its station.
+/// The device's identity and station.
 #[derive(Clone, Debug, Serialize)]
 pub struct Identity {
     pub device: String,
@@ -23,7 +23,7 @@ pub struct View {
     identity: Identity,
     /// True if the person has chosen to accept work.
     works: bool,
-    /// True if the person left several tasks unanswered, and must confirm that they still accept work.
+    /// True if the person missed several tasks and must confirm that they are still available.
     unanswered: bool,
     /// Connection status.
     light: Light,

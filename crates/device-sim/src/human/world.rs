@@ -14,7 +14,7 @@ use brigade_mqtt::{self as mqtt, Client, Publication, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Action, Id, TaskStart};
 
-/// Maximum number of queued actions. A person can't perform more than this while a connection is being opened.
+/// Maximum number of queued actions. This is more than a person can perform while the connection is being established.
 const WAITING_MAX: usize = 64;
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 

@@ -1,4 +1,4 @@
-//! The line file, which configures a line of simulated devices (TOML), and the demo's built-in line.
+//! Parses the line file (TOML), which configures a line of simulated devices. Also defines the demo's built-in line.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -44,13 +44,13 @@ pub struct Line {
 pub struct DeviceLine {
     pub id: DeviceId,
     pub kind: DeviceKind,
-    /// Numbers of the device's grippers, slots or camera views.
+    /// Lane numbers of the device's grippers, slots or camera views.
     #[serde(default = "lanes_default")]
     pub lanes: Vec<Lane>,
     /// Stages that the device inspects. Only for cameras.
     #[serde(default)]
     pub stages: Vec<Id>,
-    /// Zone of the kitchen that the device is in.
+    /// Kitchen zone where the device is located.
     #[serde(default)]
     pub zone: Option<Id>,
     /// The device's password for the brokers, if they require one. The user name is the device's ID.

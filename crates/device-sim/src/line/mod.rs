@@ -1,6 +1,6 @@
 //! A line: all simulated devices of a kitchen, running in one process. They share a simulated world, and each has its own connection.
 //!
-//! The `LineHandle` can cut and restore the power of individual devices. The world keeps its state.
+//! `LineHandle` can cut and restore power to individual devices without resetting the world.
 
 mod config;
 
@@ -54,7 +54,7 @@ pub fn start(line: Line, stop: CancellationToken) -> Result<LineHandle, Error> {
         let (world, kitchen) = (world.clone(), line.kitchen.clone());
         tokio::spawn(sim::follow(world, kitchen, broker.clone(), dialer.clone(), stop.clone()))
     };
-    // `follow` receives reports from other manufacturers' robots. It has no password, so brokers that require one would reject it.
+    // `follow` receives reports from third-party robots. It connects without a password, so skip it if the brokers require one.
     let is_open = line.devices.iter().all(|device| device.key.is_none());
     let followers = line.brokers.iter().filter(|_| is_open).map(follow).collect();
     let handle = LineHandle { line, dialer, world, stop, knobs, running: Mutex::default(), followers };
@@ -90,7 +90,7 @@ impl LineHandle {
         if let Some(task) = &running {
             task.abort();
             self.world.record().write(DeviceFact::new(device, "unpowered"));
-            // Without power there is no heat.
+            // Cutting the power also switches off the heat.
             let lanes = self.line.devices.iter().filter(|line| line.id == *device).flat_map(|line| &line.lanes);
             lanes.for_each(|lane| self.world.cool(&Place::new(device.clone(), *lane)));
         }
@@ -146,7 +146,7 @@ impl LineHandle {
         self.running().insert(device.id.clone(), task);
     }
 
-    /// Returns the brokers, starting with a different one for each device, so that the loss of one broker affects only some devices.
+    /// Returns the broker list, rotated per device so that losing one broker affects only some devices.
     fn brokers_of(&self, device: &DeviceLine) -> Vec<String> {
         let mut brokers = self.line.brokers.clone();
         let position = self.line.devices.iter().position(|d| d.id == device.id).unwrap_or(0);

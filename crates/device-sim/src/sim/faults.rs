@@ -30,9 +30,9 @@ pub struct Faults {
     pub double_report: bool,
     /// Number of upcoming state messages to drop.
     pub lost_reports: u32,
-    /// Camera: percentage of good steps that are judged FAIL.
+    /// Camera: false FAIL rate, in percent.
     pub wrong_verdict_pct: u8,
-    /// Camera: percentage of steps that are judged UNSURE.
+    /// Camera: percentage of inspections that return UNSURE.
     pub unsure_pct: u8,
     /// Oven: `on_overdue` does not switch the heat off.
     pub heat_stays_on: bool,

@@ -1,5 +1,5 @@
-//! Other manufacturers' robots in a simulated kitchen. They publish their changes to the simulated world over MQTT, on
-//! `brigade-sim/v1/{kitchen}/world`.
+//! Lets third-party robots take part in a simulated kitchen. They update the simulated world by publishing to the MQTT
+//! topic `brigade-sim/v1/{kitchen}/world`.
 //!
 //! This topic stands in for the physical world and is not part of the device protocol: a real robot moves real pizzas.
 
@@ -34,7 +34,7 @@ pub enum Deed {
     Picked,
     /// The robot packed the pizza.
     Packed,
-    /// The robot threw the pizza away. The pizza was in the specified slot, or in the gripper if no slot is specified.
+    /// The robot discarded the pizza from the given slot, or from its gripper if no slot is given.
     Discarded,
 }
 
@@ -122,7 +122,7 @@ impl ForeignFact {
     }
 }
 
-/// Applies the facts published on one broker until `stop` is cancelled. Reconnects if the connection is lost.
+/// Applies the world updates published on one broker until `stop` is cancelled. Reconnects if the connection is lost.
 pub async fn follow(world: Arc<World>, kitchen: Id, broker: String, dialer: Dialer, stop: CancellationToken) {
     while !stop.is_cancelled() {
         let mut options = Options::new(broker.clone(), format!("{kitchen}.world.{:08x}", rand::random::<u32>()));

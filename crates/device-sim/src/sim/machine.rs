@@ -202,7 +202,7 @@ impl Machine {
         self.events.push(DeviceEvent::Ended { attempt: motion.order.attempt.clone(), end });
     }
 
-    /// Returns the time until a motion next reaches its halfway point or its end, in milliseconds, assuming that no fault setting changes.
+    /// Returns the milliseconds until the next motion reaches its midpoint or end, assuming the fault settings don't change.
     pub fn next_change_ms(&self) -> Option<Millis> {
         let faults = self.options.knobs.get();
         let left_us = |motion: &Motion| {

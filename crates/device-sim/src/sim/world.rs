@@ -1,4 +1,5 @@
-//! The simulated world: the pizzas in grippers, in slots and on shelves, and the effect of heat on them. It survives reboots.
+//! The simulated physical world. Tracks each pizza's location (gripper, slot or shelf) and exposure to heat. Its state
+//! survives device reboots.
 //!
 //! A place holds at most one pizza. A move to an occupied place fails, and the pizza stays where it was.
 
@@ -131,7 +132,7 @@ impl World {
         contents.pizzas.remove(from).map(|found| found.pizza)
     }
 
-    /// Switches on the heat in a slot. A pizza that is still there at `burns_at` burns.
+    /// Switches on the heat in a slot. The pizza burns unless it is removed before `burns_at`.
     pub fn heat(&self, slot: Place, burns_at: Millis) {
         self.contents().heat.insert(slot, Heat { burns_at });
     }
@@ -141,7 +142,7 @@ impl World {
         self.contents().heat.remove(slot);
     }
 
-    /// Advances time: pizzas that have been in a hot slot for too long burn.
+    /// Advances time, burning any pizza left in a hot slot for too long.
     pub fn pass_time(&self, now: Millis) {
         let mut contents = self.contents();
         let Contents { pizzas, heat } = &mut *contents;

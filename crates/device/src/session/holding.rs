@@ -2,7 +2,7 @@
 
 use brigade_protocol::{Millis, ZoneOp};
 
-/// The holds that apply to the device. The device moves only if there are none.
+/// Active holds. The device may move only when there are none.
 #[derive(Debug, Default)]
 pub(super) struct Holding {
     by_instruction: bool,
@@ -43,8 +43,8 @@ impl Holding {
         })
     }
 
-    /// Applies the `held` flag of a lease. If the flag is false, this also ends an earlier hold by `all/cmd`, because the resume may have
-    /// been lost. This applies only if the lease's heartbeat was sent after the hold arrived.
+    /// Applies a lease's `held` flag. A false flag also clears an `all/cmd` hold, in case the resume was lost, provided the lease's
+    /// heartbeat was sent after that hold arrived.
     pub(super) fn apply_lease_hold(&mut self, is_held: bool, sent_at: Millis) -> Option<bool> {
         self.change(|holding| {
             holding.by_lease = is_held;

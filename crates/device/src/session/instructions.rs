@@ -43,8 +43,7 @@ impl Session {
         }
     }
 
-    /// Carries out the operation and returns its result. Returns None for `state.get` and `facts.get`, whose only result is the published
-    /// messages.
+    /// Executes the operation and returns its result. Returns None for `state.get` and `facts.get`, which only publish messages.
     fn carry_out(&mut self, now: Millis, cmd: &Cmd) -> Option<CommandResult> {
         match &cmd.op {
             Op::TaskStart(task) => Some(self.accept(now, cmd.id, task, cmd.ttl_ms)),
@@ -94,7 +93,7 @@ impl Session {
             return CommandResult::Duplicate;
         }
         if let Some(refusal) = self.refusal(task) {
-            // The controller relies on the refusal as proof that this attempt never runs.
+            // The controller treats the refusal as proof that this attempt will never run.
             self.memory.remember_attempt(now, task.attempt.clone());
             return refusal;
         }
@@ -232,7 +231,7 @@ impl Session {
             self.is_changed = true;
             return CommandResult::Done;
         }
-        // An unknown attempt must already have been acknowledged. An attempt that has not ended can't be acknowledged yet.
+        // Treat an unknown attempt as already acknowledged. An open attempt can't be acknowledged until it ends.
         if self.tasks.is_open(attempt) { CommandResult::RejectedBusy } else { CommandResult::Done }
     }
 }

@@ -59,7 +59,7 @@ impl Memory {
     }
 }
 
-/// The most recent items, each with the time when it was added.
+/// Recently added items, with their insertion times.
 #[derive(Debug)]
 struct Recent<T> {
     items: VecDeque<(Millis, T)>,

@@ -299,7 +299,7 @@ impl Session {
         self.out.push(Output::Publish(message.into()));
     }
 
-    /// Called after each input: handles timeouts, starts tasks, and then publishes one state if anything has changed.
+    /// Called after each input. Handles timeouts, starts tasks, and publishes a single state update if anything changed.
     fn finish(&mut self, now: Millis) -> Vec<Output> {
         self.expire(now);
         self.watch(now);

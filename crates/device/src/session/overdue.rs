@@ -1,12 +1,12 @@
-//! Detects pizzas that have been in an oven slot for too long (rule 9): their unloading window has ended, or they were already there at
-//! power-up.
+//! Detects overdue pizzas in oven slots (rule 9). A pizza is overdue if its unloading window has ended or if it was already in the slot
+//! at power-up.
 
 use std::collections::BTreeMap;
 
 use super::tasks::Ended;
 use brigade_protocol::{Action, Fault, Hold, Id, Lane, Level, Millis, TaskState};
 
-/// Slots that must be unloaded by a deadline, and slots whose deadline has passed.
+/// Tracks unloading deadlines and overdue slots.
 #[derive(Debug, Default)]
 pub(super) struct Overdue {
     due: BTreeMap<Lane, (Millis, Option<Id>)>,

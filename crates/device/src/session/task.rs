@@ -1,4 +1,4 @@
-//! One task of a device: its instruction, its progress and its deadlines.
+//! Tracks a single task's instruction, progress and deadlines.
 
 use brigade_protocol::{
     Action, After, Attempt, DeviceKind, Facts, Hold, InstructionId, Lane, Millis, TaskLine, TaskStart, TaskState,
@@ -21,7 +21,7 @@ pub(super) struct Task {
     pub(super) expires_at: Millis,
     /// False while the task is waiting for its slot to be loaded.
     pub(super) is_loaded: bool,
-    /// Expiry time of the latest lease, if it listed this task. The task may start until this time.
+    /// Deadline for starting under the latest lease. None if that lease did not list this task.
     pub(super) named_until: Option<Millis>,
     pub(super) began_at: Option<Millis>,
     pub(super) ended_at: Option<Millis>,
@@ -81,8 +81,8 @@ impl Task {
         self.began_at.filter(|_| is_watched).map(|began| began.saturating_add(self.max_ms))
     }
 
-    /// Returns true if the task is waiting for its slot to be loaded, and `hold` shows that this has happened. The pizza in the slot must
-    /// be the task's pizza, or unidentified.
+    /// Returns true if `hold` satisfies this waiting task's LOADED condition. The pizza in the slot must either match the task or be
+    /// unidentified.
     pub(super) fn waits_for_loading(&self, hold: &Hold) -> bool {
         let Some(order) = self.order.as_ref().filter(|_| self.state == TaskState::Waiting) else { return false };
         let is_its_pizza = hold.pizza.as_ref().is_none_or(|pizza| *pizza == order.pizza);

@@ -1,4 +1,4 @@
-//! The tasks of a device: waiting, running, or ended but not yet acknowledged (rules 3, 4, 6, 7, 8, 9).
+//! Tracks a device's tasks from acceptance to acknowledgement (rules 3, 4, 6, 7, 8, 9).
 
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ pub(super) struct Ended {
     pub(super) window_ms: Millis,
 }
 
-/// State of a task when a request to cancel it arrives.
+/// State of a task at the time of a cancellation request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Found {
     /// The attempt is unknown.
@@ -140,8 +140,8 @@ impl Tasks {
         self.tasks.len() >= TASKS_MAX
     }
 
-    /// Applies a lease. The waiting tasks that it lists may start until it expires, and no others. Returns true if the lease omits a
-    /// waiting task.
+    /// Applies a lease: only the waiting tasks it lists may start, and only until it expires. Returns true if the lease omits a waiting
+    /// task.
     pub(super) fn apply_lease(&mut self, lease: &Lease, sent_at: Millis) -> bool {
         let mut left_out = false;
         for task in self.tasks.iter_mut().filter(|task| task.state == TaskState::Waiting) {
@@ -260,8 +260,8 @@ impl Tasks {
         }
     }
 
-    /// Handles lanes that have been filled or emptied: a waiting bake is ready to start once its slot is loaded, and the pizzas of emptied
-    /// lanes are forgotten.
+    /// Handles changes in lane occupancy. Marks waiting bakes as ready once their slot is loaded, and clears the pizza IDs of emptied
+    /// lanes.
     pub(super) fn lanes_changed(&mut self, holds: &[Hold]) {
         for hold in holds.iter().filter(|hold| !self.occupied.contains(&hold.lane)) {
             for task in self.tasks.iter_mut().filter(|task| task.waits_for_loading(hold)) {

@@ -11,7 +11,7 @@ use brigade_protocol::{
 
 const BOOT: u64 = 7;
 
-/// A session, and a controller that sends it messages.
+/// Test fixture: a session driven by a fake controller.
 struct Bench {
     session: Session,
     now: Millis,
@@ -163,7 +163,7 @@ impl Bench {
         self.session.state().cmds.iter().find(|cmd| cmd.id == of).map(|cmd| cmd.res)
     }
 
-    /// Creates a device whose only task is running.
+    /// Creates a device with a single running task.
     fn running(kind: DeviceKind, task: TaskStart) -> Self {
         let mut bench = Self::new(kind);
         let id = bench.start(task);

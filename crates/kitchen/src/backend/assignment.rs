@@ -60,7 +60,7 @@ pub struct AssignedOrder {
     pub items: Vec<RecipeId>,
     /// Orders with a higher priority go first.
     pub priority: i8,
-    /// Promised time until the order is ready, in milliseconds from now.
+    /// Promised completion time, in milliseconds from now.
     pub promise_ms: Millis,
 }
 

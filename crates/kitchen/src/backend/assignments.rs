@@ -20,7 +20,7 @@ use crate::refusal::Refusal;
 use crate::rows::Archive;
 use crate::{Kitchen, PizzaId};
 
-/// Number of pizzas that are announced in advance, per before-oven robot.
+/// Number of pizzas to announce in advance, per before-oven robot.
 const AHEAD_PER_ROBOT: usize = 2;
 
 impl Kitchen {
@@ -110,8 +110,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns the status to report if the kitchen already has an order with this ID. If that order was placed locally, it is a
-    /// different one, and the assigned order is returned to the backend.
+    /// Returns the status to report if the kitchen already has an order with this ID. If the ID collides with a local order, the
+    /// assigned order is returned to the backend.
     fn known_assignment(&mut self, assigned: &AssignedOrder, archive: &dyn Archive) -> Option<(OrderStatus, String)> {
         let local = || (OrderStatus::Returned, "this kitchen has a local order of that id".to_owned());
         if let Some(order) = self.orders.get(&assigned.id) {
@@ -119,7 +119,7 @@ impl Kitchen {
             if present.number >= assigned.assignment {
                 return None;
             }
-            // The backend assigned the order to another kitchen and then back to this one, which still had it.
+            // The backend reassigned the order elsewhere and then back again while it was still open here.
             let status = order.status;
             self.assign(&assigned.id, Assignment::new(assigned.assignment));
             return Some((status, String::new()));

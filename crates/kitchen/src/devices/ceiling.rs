@@ -35,13 +35,15 @@ impl Kitchen {
         !self.errs_on_the_safe_side() || (fits_oven && self.above_ceiling(recipe).is_none())
     }
 
-    /// Returns the name and value of a field that exceeds the ceiling. The window is limited too, because the oven stays hot until it ends.
+    /// Returns the name and value of the first recipe field that exceeds the ceiling. The ceiling also applies to `window_ms`,
+    /// because the oven stays hot during the window.
     fn above_ceiling(&self, recipe: &Recipe) -> Option<(&'static str, Millis)> {
         let ceiling = self.meta.bake_ms_max?;
         [("bake_ms", recipe.bake_ms), ("window_ms", recipe.window_ms)].into_iter().find(|(_, ms)| *ms > ceiling)
     }
 
-    /// Rejects a recipe that no oven may bake. Until the first oven has announced itself, only the ceiling applies.
+    /// Rejects a recipe that exceeds the ceiling or the limit of every oven. Until the first oven has announced itself, only the
+    /// ceiling applies.
     pub(crate) fn check_bake(&self, recipe: &Recipe) -> Result<(), Refusal> {
         if !self.errs_on_the_safe_side() {
             return Ok(());

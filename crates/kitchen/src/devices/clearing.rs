@@ -8,7 +8,7 @@ use crate::report::{AttemptId, Content, Job};
 use crate::{Action, Condition, Device, DeviceKind, Kitchen, Life, Mode};
 
 impl Kitchen {
-    /// Remakes pizzas that are missing: the device that should hold them does not report them.
+    /// Remakes any pizza that is no longer reported by the device that should be holding it.
     pub(crate) fn remake_missing_pizzas(&mut self) {
         use PizzaState as S;
         for id in self.ids_in(&[S::Prepped, S::Loading, S::Baked, S::Unloaded]) {
@@ -127,7 +127,7 @@ impl Kitchen {
         }
     }
 
-    /// Lets a device that has passed its self-test work again, starting with a single trial task.
+    /// Returns a device to service after a successful self-test, starting with a single trial task.
     pub(crate) fn self_test_passed(&mut self, id: &DeviceId, instruction: InstructionId) {
         let Some(device) = self.devices.get_mut(id) else { return };
         if device.recovery == Recovery::SelfTest(instruction) {

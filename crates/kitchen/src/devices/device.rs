@@ -106,7 +106,7 @@ pub fn actions_of(kind: DeviceKind) -> &'static [Action] {
     }
 }
 
-/// Administrative status of a device. It is set by an operator, or automatically if `adopt_at_once` is enabled.
+/// Administrative status of a device. Set by an operator, or automatically if `adopt_at_once` is enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Standing {
@@ -136,7 +136,7 @@ pub enum Recovery {
     Trial,
 }
 
-/// A period in which a device gets no work, because it has failed too often.
+/// A suspension imposed on a device after repeated failures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quarantine {
     /// Expiry time. None if the device must be released manually.
@@ -151,7 +151,7 @@ pub struct Failure {
     pub item: Option<(u64, u16)>,
 }
 
-/// Content of a lane, and the attempts that may still touch it.
+/// Contents of a lane, and the attempts that may still be using it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LaneState {
     /// Content, as reported by the device.
@@ -183,7 +183,7 @@ pub struct Device {
     pub rev: u64,
     /// Earlier boot IDs, oldest first.
     pub former_boots: Vec<u64>,
-    /// Times of recent messages with an earlier boot ID. They indicate that two devices have the same ID.
+    /// Arrival times of recent messages with a stale boot ID. Used to detect duplicate device IDs.
     pub flips: Vec<Millis>,
     pub mode: Mode,
     pub condition: Condition,
@@ -272,8 +272,7 @@ impl Device {
             }
     }
 
-    /// Returns true if the device can continue with the pizzas that it holds. It can do so even while it is draining or in
-    /// quarantine.
+    /// Returns true if the device can keep working on the pizzas it already holds. Draining and quarantine do not prevent this.
     pub fn may_continue(&self, epoch: Epoch) -> bool {
         matches!(self.standing, Standing::Adopted | Standing::Draining)
             && self.life == Life::Live

@@ -43,7 +43,7 @@ impl Kitchen {
     }
 }
 
-/// Applies the changes that a directive makes to the device itself.
+/// Updates the device record according to the directive.
 fn mark(device: &mut Device, directive: Directive) {
     match directive {
         Directive::Adopt => device.standing = Standing::Adopted,

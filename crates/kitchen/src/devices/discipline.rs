@@ -22,7 +22,7 @@ impl Kitchen {
         }
     }
 
-    /// Records a success. It completes the device's trial task and resets the number of refusals.
+    /// Records a success, which ends the device's trial and resets its refusal count.
     pub(crate) fn device_succeeded(&mut self, id: &DeviceId) {
         let Some(device) = self.devices.get_mut(id) else { return };
         device.successes_total += 1;
@@ -102,8 +102,7 @@ impl Kitchen {
         let most = self.settings().failures_max;
         let Some(device) = self.devices.get_mut(id) else { return };
         device.quarantine = None;
-        // If there were enough failures for an escalation, start counting again. Otherwise, they still count until they leave the
-        // failure window.
+        // Reset the failure count if it reached the escalation threshold. Otherwise, let the failures age out of the window.
         if device.failures.len() as u32 >= most {
             device.failures.clear();
         }

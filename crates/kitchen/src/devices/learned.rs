@@ -1,8 +1,8 @@
 //! Estimates actual task durations from successful attempts, per device, action and recipe.
 //!
-//! A pace is the measured time in thousandths of the time in the recipe. A robot that always takes 10% longer than the recipe
-//! says has a pace of 1,100, whatever it makes. Paces are integers within fixed limits, so that a single wrong report can't
-//! distort the plan much.
+//! A pace is the ratio of measured time to recipe time, in thousandths. A robot that always takes 10% longer than the recipe says
+//! has a pace of 1,100, whatever it makes. Paces are integers within fixed limits, so that a single wrong report can't distort
+//! the plan much.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ const PACE_MAX: u32 = 4_000;
 const RECIPES_MAX: usize = 32;
 /// Minimum number of samples before a per-recipe pace is used.
 const SAMPLES_MIN: u32 = 5;
-/// Smoothing window of the moving average. From this many samples on, each new one has a weight of one eighth.
+/// Smoothing window of the moving average. Once the window is full, each new sample has a weight of one eighth.
 const WINDOW: u32 = 8;
 
 /// Pace of a device, in thousandths of the planned time, and its variation.
@@ -47,12 +47,12 @@ impl Pace {
         self.mean = towards(self.mean, permille, self.seen.clamp(2, WINDOW));
     }
 
-    /// Returns the mean time for work that is planned to take `ms`.
+    /// Returns the mean duration of a task planned to take `ms`.
     pub fn mean_ms(&self, ms: Millis) -> Millis {
         ms * u64::from(self.mean) / 1_000
     }
 
-    /// Returns the 90th percentile of the time for work that is planned to take `ms`.
+    /// Returns the 90th-percentile duration of a task planned to take `ms`.
     pub fn p90_ms(&self, ms: Millis) -> Millis {
         self.mean_ms(ms) + self.spread_ms(ms)
     }
@@ -120,8 +120,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns the learned paces of a device for an action. Before the device's first success, returns the paces of all devices
-    /// combined.
+    /// Returns a device's learned paces for an action. Falls back to the paces across all devices until its first success.
     pub fn learned(&self, device: &DeviceId, action: Action) -> Option<&Learned> {
         self.learned.get(&(Some(device.clone()), action)).or_else(|| self.learned.get(&(None, action)))
     }

@@ -1,7 +1,7 @@
 //! Tracks device liveness, and recovers work from devices that are lost, stuck or rebooted.
 //!
 //! If a device is lost in the middle of a task, the attempt becomes UNKNOWN, not failed. The device may have started the task
-//! even if it never reported the start. `work::doubt` lists the facts that prove that an attempt has ended.
+//! even if it never reported the start. `work::doubt` explains what counts as proof that an attempt has ended.
 
 use std::collections::BTreeMap;
 
@@ -90,7 +90,7 @@ impl Kitchen {
     }
 
     /// Remakes the pizzas that a robot was making or holding when it was lost, got stuck or rebooted. If the robot was loading a
-    /// pizza, the oven's report decides. For pizzas in an oven, the kitchen relies on its own clock.
+    /// pizza, the oven's report is authoritative. For pizzas in an oven, the kitchen relies on its own clock.
     pub(super) fn remake_held_pizzas(&mut self, id: &DeviceId) {
         let touched: Vec<PizzaId> =
             self.pizzas.active().keys().copied().filter(|p| self.is_lost_with(*p, id)).collect();
@@ -225,7 +225,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if devices are suspect and none is live. This usually means that all brokers are down.
+    /// Returns true if at least one device is suspect and none is live. This usually means that all brokers are down.
     pub fn are_devices_silent(&self) -> bool {
         let any_is = |life| self.devices.values().any(|d| d.life == life && d.standing != Standing::Retired);
         any_is(Life::Suspect) && !any_is(Life::Live)

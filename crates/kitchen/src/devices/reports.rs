@@ -11,7 +11,7 @@ use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
 use crate::{Kitchen, PizzaId};
 
-/// Maximum number of earlier boot IDs that are kept for a device.
+/// Maximum number of previous boot IDs to keep per device.
 const FORMER_BOOTS_MAX: usize = 8;
 
 impl Kitchen {

@@ -121,12 +121,12 @@ impl Pizzas {
         &self.queue
     }
 
-    /// Returns the pizzas whose start has not been announced to the backend yet.
+    /// Returns the pizzas waiting to be announced to the backend.
     pub(crate) fn unannounced(&self) -> &Queue {
         &self.unannounced
     }
 
-    /// Returns the pizzas whose start was announced but has not been acknowledged by the backend yet.
+    /// Returns the announced pizzas that are waiting for the backend's acknowledgement.
     pub(crate) fn announced(&self) -> &BTreeSet<QueueKey> {
         &self.announced
     }

@@ -193,7 +193,7 @@ pub fn number_of(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(b"n/")?.try_into().ok()?))
 }
 
-/// Returns the archive key of the row that maps an order's number to its ID. These keys sort in order of arrival.
+/// Returns the archive key for looking up an order ID by order number. These keys sort in order of arrival.
 pub fn archive_number_key(number: u64) -> Vec<u8> {
     [b"n/".as_slice(), &number.to_be_bytes()].concat()
 }

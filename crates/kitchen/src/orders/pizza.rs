@@ -124,7 +124,7 @@ impl Input {
 
 /// Returns the next state, or None if the input is not valid in the current state. In that case, the caller must change nothing.
 ///
-/// A pizza whose location is unknown can be found again anywhere a transfer may have left it.
+/// A pizza whose location is unknown may later be found at either end of a transfer.
 pub fn advance(state: PizzaState, input: Input) -> Option<PizzaState> {
     use PizzaState as S;
     let next = match (input, state) {
@@ -150,7 +150,7 @@ pub fn advance(state: PizzaState, input: Input) -> Option<PizzaState> {
     Some(next)
 }
 
-/// Reason why a pizza was discarded.
+/// Reason for discarding a pizza.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Spoiled {
@@ -160,7 +160,7 @@ pub enum Spoiled {
     Dropped,
     /// A camera or a person rejected the pizza.
     JudgedBad,
-    /// The pizza waited too long or for an unknown time.
+    /// The pizza waited too long, or its waiting time is unknown.
     Stale,
     /// The oven failed, or the bake was interrupted.
     BakeFailed,
@@ -238,7 +238,7 @@ pub struct OpenGate {
     pub incident: Option<u64>,
 }
 
-/// Verdict of a camera or a person on a completed step.
+/// Result of a camera or manual inspection of a completed step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Judgement {
     /// Inspection that produced the verdict.
@@ -284,7 +284,7 @@ pub struct Pizza {
     pub id: PizzaId,
     pub order: OrderId,
     pub recipe: RecipeId,
-    /// Version of the recipe when the pizza was started. 0 before that.
+    /// Recipe version in effect when the pizza was started, or 0 if it has not been started.
     #[serde(default)]
     pub recipe_version: u32,
     pub state: PizzaState,
@@ -318,7 +318,7 @@ pub struct Pizza {
     pub judgements: Vec<Judgement>,
     /// Number of attempts so far, by job.
     pub tries: BTreeMap<Job, u32>,
-    /// Devices that failed while handling this pizza or one that it replaces.
+    /// Devices that failed while handling this pizza or an earlier generation of it.
     pub failed_on: BTreeSet<DeviceId>,
     /// If the pizza is parked, the incident that must be resolved before it can start.
     pub parked: Option<u64>,

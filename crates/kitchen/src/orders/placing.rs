@@ -92,7 +92,7 @@ impl Kitchen {
         self.admit_in_time(new)
     }
 
-    /// Refuses an order that would be ready much later than promised. The refusal contains the expected time.
+    /// Refuses an order that would be ready much later than promised. The refusal contains the estimated completion time.
     fn admit_in_time(&self, new: &NewOrder) -> Result<(), Refusal> {
         let promise_ms = new.promise_ms.unwrap_or(self.settings().promise_ms);
         match self.ready_by_rate(&new.items) {
@@ -152,7 +152,7 @@ impl Kitchen {
         }
     }
 
-    /// Closes an order: moves it and its pizzas from the state to the archive. Every order is closed here.
+    /// Closes an order: moves it and its pizzas from the state to the archive. This is the only place where orders are closed.
     pub(crate) fn end_order(&mut self, id: &OrderId, status: OrderStatus, reason: Option<String>) {
         let Some(mut order) = self.orders.remove(id) else { return };
         order.status = status;

@@ -1,4 +1,4 @@
-//! Priority queue of waiting pizzas. It caches the total work for the most urgent ones, which every new order needs but which
+//! Priority queue of waiting pizzas. The total work for the most urgent ones is cached, because every new order needs it and it
 //! rarely changes.
 //!
 //! The queue is derived from `pizzas`, `orders` and `recipes`. The cache is invalidated when any of its inputs changes.
@@ -58,7 +58,7 @@ impl Queue {
         }
     }
 
-    /// Returns the total work for the `LOOK_AHEAD` most urgent pizzas.
+    /// Returns the total work required by the `LOOK_AHEAD` most urgent pizzas.
     pub fn most_urgent_work<'r>(&self, recipe_of: impl Fn(PizzaId) -> Option<&'r Recipe>) -> Mix {
         let sum_up = || {
             let some = self.keys.iter().take(LOOK_AHEAD);
@@ -97,7 +97,7 @@ mod tests {
         let menu = built_in_menu();
         let recipe_of = |id: PizzaId| menu.get(id.order as usize % menu.len());
         let mut queue = Queue::default();
-        // Insert keys after the others, before them and among them. Then remove them from both ends.
+        // Insert keys at the back, at the front and in the middle. Then remove them from both ends.
         let order =
             (0..200).map(|n| 1_000 + n * 7).chain((0..50).map(|n| 900 - n * 3)).chain((0..50).map(|n| 1_003 + n * 7));
         let keys: Vec<_> = order.map(key).collect();

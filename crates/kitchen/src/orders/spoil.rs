@@ -7,7 +7,7 @@ use crate::incident::Question;
 use crate::order::{DiscardedPizza, Order, Waiting};
 use crate::pizza::{Custody, Input, Pizza, PizzaState, Spoiled, advance};
 
-/// Size of the sliding window for the current throughput, in intervals between packed pizzas.
+/// Number of recent packing intervals used to compute the current throughput.
 const PACKED_RECENT: usize = 16;
 
 impl Kitchen {
@@ -133,8 +133,8 @@ impl Kitchen {
         kinds.windows(2).any(|pair| pair[0] == pair[1])
     }
 
-    /// Parks a pizza until a person has decided how to continue. The recipe is assumed to be at fault, so the failures no longer
-    /// count against the robots.
+    /// Parks a pizza pending an operator's decision. The recipe is assumed to be at fault, so the failures no longer count
+    /// against the robots.
     fn park(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let question = Question::ItemFails { order: pizza.order.clone(), pizza: id, recipe: pizza.recipe.to_string() };

@@ -27,9 +27,9 @@ pub enum Role {
     Viewer,
     /// Can operate the kitchen.
     Operator,
-    /// For a shop's software: can place orders and request quotes. Since rules version 3.
+    /// Can place orders and request quotes. Intended for shop software. Since rules version 3.
     Shop,
-    /// For the main backend in poll mode: can exchange orders and outcomes with the kitchen.
+    /// Can exchange orders and outcomes with the kitchen. Intended for the main backend in poll mode.
     Backend,
     /// Can do everything, including changes to replicas, settings and tokens.
     Admin,
@@ -132,8 +132,8 @@ pub fn hour_of(wall_ms: u64) -> u64 {
     wall_ms / HOUR_MS
 }
 
-/// Returns true for 1 to 48 letters, digits and `_ . @ -`. A colon is not allowed, because the audit log uses it to separate the
-/// token's name from the name that the caller gives.
+/// Returns true if `name` consists of 1 to 48 letters, digits or `_ . @ -`. Colons are not allowed, because the audit log uses
+/// one to separate the token name from the caller-supplied name.
 pub fn is_name(name: &str) -> bool {
     let allowed = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '@' | '-');
     (1..=NAME_LENGTH_MAX).contains(&name.chars().count()) && name.chars().all(allowed)

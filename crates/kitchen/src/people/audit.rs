@@ -22,10 +22,10 @@ pub struct AuditContext {
     pub actor: String,
     /// Role of the token. None if the API requires no token. In that case, the actor is not verified.
     pub role: Option<Role>,
-    /// Reason that the caller gave. Empty if none.
+    /// Caller-supplied reason. Empty if none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
-    /// Description of the change, if the command alone does not show it.
+    /// Description of the change, if it is not evident from the command.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub change: String,
 }
@@ -206,7 +206,7 @@ fn describe_decision(decision: &Decision) -> String {
     }
 }
 
-/// Lists the first recipes of an order, followed by the number of remaining ones.
+/// Summarizes an order as its first few recipes plus a count of the rest.
 fn items(items: &[crate::RecipeId]) -> String {
     const SHOWN_MAX: usize = 8;
     let shown: Vec<&str> = items.iter().take(SHOWN_MAX).map(crate::RecipeId::as_str).collect();

@@ -29,7 +29,7 @@ pub enum Question {
         recipe: String,
     },
     /// Two devices have the same ID, and one must be switched off. The other must then be restarted, because the kitchen may have
-    /// recorded its boot ID as an earlier one. Earlier boot IDs stay invalid, because a late message with such an ID could
+    /// recorded its boot ID as stale. Stale boot IDs are never accepted again, because a late message with such an ID could
     /// otherwise end attempts that are still running.
     TwinDevices { device: DeviceId },
     /// The device has seen a higher epoch than this kitchen's.
@@ -138,7 +138,7 @@ impl Question {
 pub enum Decision {
     /// The pizza is gone and must be remade.
     PizzaGone,
-    /// The pizza is in this place and can be used.
+    /// The pizza was found at `place` and is still usable.
     OnDevice { place: Place },
     /// The lane is empty.
     LaneClear,

@@ -10,7 +10,7 @@ use crate::pizza::{Place, Spoiled};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
 
-/// Maximum number of closed incidents that are kept in the state.
+/// Maximum number of closed incidents to retain.
 const CLOSED_MAX: usize = 200;
 
 impl Kitchen {
@@ -111,7 +111,7 @@ impl Kitchen {
         };
         self.check_decision(&question, decision)?;
         let cut = |text: &str| text.chars().take(200).collect::<String>();
-        // Close the incident first, because the consequences may close all incidents about the same pizza.
+        // Close the incident first, because applying the decision may close all incidents for the same pizza.
         self.close_incident(id, &format!("{decision:?}"), &cut(actor), &cut(reason));
         self.follow_decision(&question, decision);
         Ok(Reply::Done)
@@ -177,8 +177,8 @@ impl Kitchen {
         }
     }
 
-    /// Resumes work on a pizza that a person has found, if a robot reports that it holds the pizza. Otherwise, the pizza is
-    /// remade, because it is in an oven that is not baking it or in a robot that does not recognize it.
+    /// Handles a pizza located by an operator. Work resumes if a robot reports holding the pizza. If it is in an idle oven slot,
+    /// or the robot does not recognize it, it is remade.
     fn person_found(&mut self, pizza: PizzaId, place: &Place) {
         let oven = self.devices.get(&place.device).is_some_and(|d| d.facts.can(crate::Action::Bake));
         if !oven && self.holds(place, pizza) {

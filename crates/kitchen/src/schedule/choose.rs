@@ -1,9 +1,9 @@
 //! Chooses the next pizza to start: the one that keeps the ovens and robots busiest.
 //!
-//! A pizza can be overtaken only by pizzas of the same priority whose promised time is at most `overtake_ms` later, so that no
-//! pizza waits forever. Among these candidates, the one with the lowest cost is chosen. The cost is a weighted sum, in
-//! milliseconds, of slot idle time, waiting time after the bake, and unusable gaps in a robot's schedule. The weights were found
-//! by a search over the reference set (docs/plan/scheduling.md). Doubling or halving one of them makes little difference.
+//! To prevent starvation, a pizza can be overtaken only by pizzas of the same priority that are due at most `overtake_ms` later.
+//! Among these candidates, the one with the lowest cost is chosen. The cost is a weighted sum, in milliseconds, of slot idle
+//! time, waiting time after the bake, and unusable gaps in a robot's schedule. The weights were found by a search over the
+//! reference set (docs/plan/scheduling.md). Doubling or halving one of them makes little difference.
 
 use crate::ids::{DeviceId, Millis};
 use crate::pizza::Pizza;

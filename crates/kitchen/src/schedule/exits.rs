@@ -19,7 +19,7 @@ struct OvenStay {
 }
 
 impl Kitchen {
-    /// Replaces exits whose robot is no longer available. If no other robot is found, the pizza is not loaded. If it is already
+    /// Reassigns exits whose robot is no longer available. If there is no replacement, the pizza is not loaded. If it is already
     /// in the oven, the next free robot takes it out.
     pub(super) fn renew_exits(&mut self) {
         for id in &self.ids_in(&[PizzaState::Loading, PizzaState::Baking, PizzaState::Baked]) {
@@ -72,8 +72,8 @@ impl Kitchen {
             && !self.zone_held(&device.facts.zone)
     }
 
-    /// Checks whether the ovens, with this pizza added, could still be emptied in time if any one after-oven robot were lost.
-    /// Returns the longest delay of a pizza, or 0 if all pizzas could be taken out in time.
+    /// Checks whether the kitchen could load this pizza and still empty the ovens in time after losing any one after-oven robot.
+    /// Returns the worst-case delay, or 0 if no pizza would be late.
     ///
     /// If only one robot is up, the result is also 0: the kitchen continues to cook, and its status shows the risk.
     pub(super) fn delay_after_loss(&self, plan: &Plan<'_>, recipe: &Recipe, passage: &Passage) -> Millis {

@@ -1,4 +1,4 @@
-//! Quotes: the expected time until a new order is ready. Quotes do not change the state.
+//! Estimates how long a new order would take. Computing such a quote does not change the state.
 //!
 //! The forecast schedules one pizza after another: those in progress, those ahead in the queue, and then those of the new order.
 //! It does so twice: with the mean times of all devices, and with the 90th percentile of their times. For pizzas far ahead in the
@@ -15,7 +15,7 @@ use crate::{Action, Kitchen, PizzaId};
 use super::QueueKey;
 use super::plan::{Pacing, PassageRequest, Plan};
 
-/// The forecast schedules this many pizzas directly ahead of the order individually.
+/// Number of pizzas directly ahead of the order to simulate individually.
 const PLANNED_AHEAD: usize = 400;
 
 /// Expected time until an order is ready, from now.
@@ -68,8 +68,8 @@ impl Kitchen {
         own.iter().map(|recipe| line.cook(recipe)).try_fold(0, |latest, ready| Some(latest.max(ready?)))
     }
 
-    /// Returns the time until all open pizzas and these items are done, at the steady rate of the line. The cost of this function
-    /// does not depend on the number of open pizzas.
+    /// Estimates the time to finish all open pizzas plus `items` at the line's steady-state throughput. The running time does not
+    /// depend on the number of open pizzas.
     pub(crate) fn ready_by_rate(&self, items: &[RecipeId]) -> Option<Millis> {
         let recipe_of = |pizza| self.recipes.get(&self.pizzas.get(&pizza)?.recipe);
         let mut mix = self.pizzas.queue().most_urgent_work(recipe_of);
@@ -81,7 +81,7 @@ impl Kitchen {
     }
 }
 
-/// Returns the position that a pizza of a new order would have in the queue.
+/// Returns the queue position that a newly ordered pizza would get.
 fn key(priority: i8, promised_at: Millis, recipe: &Recipe) -> QueueKey {
     let last = PizzaId { order: u64::MAX, item: 0, generation: 0 };
     (-i16::from(priority), promised_at as i64 - recipe.work_ms() as i64, last)

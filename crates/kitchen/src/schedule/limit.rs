@@ -21,7 +21,7 @@ pub struct Line {
     pub after: u32,
 }
 
-/// The stage that limits the line.
+/// The stage that limits throughput.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bottleneck {
     /// Before-oven robots.
@@ -46,7 +46,7 @@ impl Bottleneck {
     }
 }
 
-/// The rate that a line can sustain.
+/// Steady-state throughput of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SteadyRate {
     /// Highest rate that any schedule can sustain, in thousandths of a pizza per hour.
@@ -188,7 +188,8 @@ impl Kitchen {
         (at.len() as u64 - 1) * 3_600_000_000 / span.max(1)
     }
 
-    /// Returns the steady rate for the first waiting pizzas, or for one pizza of each recipe if none are waiting.
+    /// Returns the steady-state throughput for the pizzas at the head of the queue. If the queue is empty, assumes one pizza of
+    /// each recipe.
     pub fn present_limit(&self) -> Option<SteadyRate> {
         let waiting = self.pizzas.values().filter(|p| p.state == PizzaState::Queued).take(MIX_MAX);
         let mut mix: Mix = waiting.filter_map(|p| self.recipes.get(&p.recipe)).collect();

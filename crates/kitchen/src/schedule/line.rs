@@ -13,7 +13,7 @@ use super::plan::{Pacing, Plan, Robot, Slot, Span, margin};
 const CLEARING_MS: Millis = 60_000;
 
 impl Kitchen {
-    /// Returns a plan that assumes the mean speed of all devices.
+    /// Returns a plan in which every device runs at its mean speed.
     pub(super) fn plan(&self) -> Plan<'_> {
         self.plan_at(Pacing::Mean)
     }
@@ -46,7 +46,7 @@ impl Kitchen {
         robots
     }
 
-    /// Reserves time to finish the pizzas on shelves. Each one is assigned to the robot that has time for it first.
+    /// Reserves time to finish the pizzas on shelves. Each one is assigned to the earliest available robot.
     fn reserve_for_shelved(&self, robots: &mut [Robot<'_>]) {
         for id in self.shelved() {
             let Some(recipe) = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)) else { continue };
@@ -87,8 +87,8 @@ impl Kitchen {
                 let (span, spread) = robot.exit(recipe);
                 (from.saturating_sub(early).max(now), from + span + early + spread)
             }
-            // An exit that is late starts now and takes its full time. If the robot has already started to unload, the time is
-            // counted from then.
+            // An overdue exit is assumed to start now and take its full duration. If unloading has already begun, count from when
+            // it began.
             PizzaState::Baked => (now, pizza.exit.as_ref()?.from.max(now) + robot.exit_ms(recipe)),
             PizzaState::Unloading => (now, pizza.since + robot.exit_ms(recipe)),
             _ => {

@@ -114,7 +114,7 @@ impl Kitchen {
         best.map(|(_, entry)| entry).ok_or(soonest)
     }
 
-    /// Returns a plan that contains only this slot, which is free.
+    /// Returns a plan restricted to this free slot.
     fn plan_with_only(&self, slot: &Place) -> Plan<'_> {
         let mut plan = self.plan();
         plan.slots = vec![self.plan_slot(&slot.device, self.meta.now)];

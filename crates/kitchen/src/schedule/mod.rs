@@ -1,7 +1,7 @@
 //! The scheduler: decides which step starts on which device, and when. It runs after every log entry.
 //!
-//! Its main rule: reserve the exit before the entry. A pizza goes into an oven only if an after-oven robot is reserved to take it
-//! out before it burns. A late load costs little, but a late unload burns food. Each run considers only the pizzas in progress
+//! The main rule is to reserve the exit before loading. A pizza goes into an oven only if an after-oven robot is reserved to take
+//! it out before it burns. A late load costs little, but a late unload burns food. Each run considers only the pizzas in progress
 //! and the most urgent waiting ones, so its cost does not depend on the length of the queue.
 //!
 //! Files:
@@ -59,17 +59,17 @@ impl Kitchen {
             // Replace lost exits before anything is loaded: no pizza goes into an oven without one.
             self.renew_exits();
             self.open_loads();
-            // An after-oven robot that holds a pizza finishes it or puts it down. A free one takes out baked pizzas before it
-            // fetches others from a shelf.
+            // After-oven robots first finish or shelve the pizzas they are holding. For free robots, unloading ovens takes
+            // priority over fetching from shelves.
             self.finish_unloaded();
             self.unload_baked();
             self.fetch_shelved();
             // The remaining slots and robots are used for new work, starting with prepared pizzas.
             self.reserve_slots();
             self.begin_preps();
-            // Announce the next orders to the backend once it is clear which of the current ones were started.
+            // Announce upcoming orders to the backend only after this run has started all the orders it can.
             self.announce_starts();
-            // Last, idle robots clear lanes, and returning devices are tested.
+            // Finally, use idle robots to clear lanes, and self-test devices that are returning to service.
             self.clear_lanes();
             self.test_returned_devices();
         }

@@ -1,4 +1,4 @@
-//! The plan for the near future: when each oven slot becomes free, and when each after-oven robot is busy.
+//! A short-term plan that tracks when each oven slot becomes free and when each after-oven robot is busy.
 //!
 //! A plan is built from the state for each decision and then dropped. It allows for the observed variation in timing: a robot is
 //! also reserved for some time before and after the exit, in case the pizza is early or late.
@@ -105,8 +105,8 @@ impl Pacing {
     }
 }
 
-/// Returns the time kept free before and after an exit, because a bake can end early or late: seven eighths of `spread_ms`. One
-/// bake in ten is more than `spread_ms` late. The recipe's window absorbs longer delays.
+/// Returns the padding on each side of an exit, which allows for a bake ending early or late. It is 7/8 of `spread_ms`. One bake
+/// in ten is more than `spread_ms` late, and the recipe's window absorbs such delays.
 pub(super) fn margin(spread_ms: Millis) -> Millis {
     spread_ms * 7 / 8
 }
@@ -122,7 +122,7 @@ impl<'k> Robot<'k> {
         self.exit(recipe).0
     }
 
-    /// Returns how long an exit occupies this robot, and how much longer it may take.
+    /// Returns the expected duration of an exit on this robot, and the possible overrun.
     pub fn exit(&self, recipe: &Recipe) -> (Millis, Millis) {
         let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS };
         let finish = self.pace.learned(self.finish, &recipe.id);
@@ -134,7 +134,8 @@ impl<'k> Robot<'k> {
         self.unload.mean_ms(recipe.transfer_ms).max(self.declared_unload_ms)
     }
 
-    /// Returns the earliest time, not before `from`, at which the robot has been free for `before` and stays free for `span`.
+    /// Returns the earliest start at or after `from` for work of length `span`. The robot must also be free for the preceding
+    /// `before` milliseconds.
     pub fn gap(&self, from: Millis, before: Millis, span: Millis) -> Millis {
         first_gap(&self.spans, from.saturating_sub(before), before + span) + before
     }
@@ -199,7 +200,7 @@ impl<'k> Plan<'k> {
     }
 }
 
-/// Returns the earliest start, not before `from`, of a free period of length `span`. `plan` contains the busy periods, sorted.
+/// Returns the start of the first gap at or after `from` that fits `span`. `plan` is the sorted list of busy periods.
 fn first_gap(plan: &[Span], from: Millis, span: Millis) -> Millis {
     let mut at = from;
     for (busy_from, busy_until) in plan {

@@ -1,4 +1,4 @@
-//! Starts to prepare waiting pizzas on idle robots. Each preparation is timed to end when an oven slot becomes free.
+//! Assigns waiting pizzas to idle robots. Each preparation is timed to end when an oven slot becomes free.
 
 use crate::ids::{Millis, PizzaId};
 use crate::order::OrderStatus;
@@ -29,7 +29,7 @@ pub(super) struct Choice {
 /// The preparations to be started now.
 struct Preps {
     begin: Vec<(PizzaId, Place)>,
-    /// If it is too early to start the next pizza, the time until it should be started.
+    /// Delay before replanning, if it is too early to start the next pizza.
     replan_in_ms: Option<Millis>,
 }
 
@@ -102,7 +102,7 @@ impl Kitchen {
         waiting.into_iter().filter(|p| p.priority == first.priority && p.promised_at <= latest).collect()
     }
 
-    /// Returns true if there is an oven that may bake this pizza. Otherwise, the pizza is not started.
+    /// Returns true if at least one oven is allowed to bake this pizza. The pizza is not started without one.
     fn has_oven_for(&self, id: PizzaId) -> bool {
         let recipe = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe));
         let mut ovens = self.devices.values().filter(|d| d.facts.can(Action::Bake));

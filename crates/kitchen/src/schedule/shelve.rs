@@ -8,7 +8,7 @@ use crate::report::Job;
 use crate::{Action, Device, Kitchen};
 
 impl Kitchen {
-    /// Puts a pizza on a shelf if its robot can then save another one from burning. Returns false if the pizza should be finished
+    /// Shelves a pizza if that frees its robot to save another one from burning. Returns false if the pizza should be finished
     /// instead.
     pub(super) fn shelve(&mut self, pizza: &Pizza, gripper: &Place, recipe: &Recipe) -> bool {
         let able = self.devices.get(&gripper.device).is_some_and(|d| d.facts.can(Action::Shelve));
@@ -37,7 +37,7 @@ impl Kitchen {
         })
     }
 
-    /// Fetches pizzas from the shelves, using idle robots that no other pizza needs.
+    /// Fetches shelved pizzas using idle robots that are not needed elsewhere.
     pub(super) fn fetch_shelved(&mut self) {
         for id in self.shelved() {
             let Some(pizza) = self.pizzas.get(&id).cloned() else { continue };

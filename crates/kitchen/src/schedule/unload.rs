@@ -65,7 +65,7 @@ impl Kitchen {
         unneeded.into_iter().chain(needed).next()
     }
 
-    /// Returns true if another pizza could burn because the robot handles `pizza` first.
+    /// Returns true if handling `pizza` first on this robot could let another pizza burn.
     pub(super) fn is_needed_elsewhere(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
         let busy_ms = self.expected_ms(robot, Action::Unload, recipe.transfer_ms)
             + self.pace(robot, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);

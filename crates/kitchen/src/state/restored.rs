@@ -1,5 +1,5 @@
-//! Turns the state from a backup into the first state of a new incarnation. This is not part of `apply`: it runs once, while all
-//! replicas are stopped.
+//! Turns the state from a backup into the initial state of a new incarnation. This is not part of `apply`: it runs once, while
+//! all replicas are stopped.
 //!
 //! The backup does not contain the work done since it was made, but the devices still remember the IDs of that work. All
 //! unfinished work therefore gets new IDs and starts again. Each open order gets a new number, and each of its unpacked pizzas is
@@ -16,8 +16,8 @@ use crate::{Epoch, InCharge, Kitchen, Pizza, PizzaId, PizzaState};
 const DISCARDS_AHEAD: u32 = 1 << 20;
 
 impl Kitchen {
-    /// Returns the first state of a new incarnation whose log continues after `index`. The open orders are renumbered so that the
-    /// last one gets the number `index`. The first of these numbers must be higher than the last index of the old log.
+    /// Returns the initial state of a new incarnation whose log continues after `index`. The open orders are renumbered so that
+    /// the last one gets the number `index`. The first of these numbers must be higher than the last index of the old log.
     pub fn restored(mut self, incarnation: u32, index: u64) -> Result<Self, BadRow> {
         let node = self.meta.in_charge.map_or(0, |c| c.node);
         self.meta.in_charge = Some(InCharge { node, epoch: Epoch::new(incarnation, index), since: self.meta.now });
@@ -34,7 +34,7 @@ impl Kitchen {
         }
         let open = self.pizzas.values().filter(|p| p.state != PizzaState::Packed).count();
         self.meta.open_pizzas = open as u32;
-        // Load the state from its own rows, which rebuilds everything that is derived from them.
+        // Round-trip the state through its rows to rebuild all derived data.
         Self::from_rows(self.rows())
     }
 
@@ -68,7 +68,7 @@ impl Kitchen {
         self.orders.insert(order);
     }
 
-    /// Returns the record of a pizza that was started before the restore and will not be finished. It is kept for food safety.
+    /// Builds the discard record for a pizza abandoned by the restore. The record is needed for food safety.
     fn lost_pizza_record(&self, pizza: Pizza) -> DiscardedPizza {
         DiscardedPizza {
             pizza: pizza.id,

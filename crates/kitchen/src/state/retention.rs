@@ -1,8 +1,8 @@
 //! Deletes the oldest orders and food-safety records from the archive once it exceeds `archive_orders_max` or
 //! `food_safety_records_max`. Since rules version 2.
 //!
-//! The limits are numbers of rows, not ages. They bound the disk usage and do not depend on a clock, so a clock that jumps can't
-//! empty the archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
+//! The limits are row counts, not ages. They bound the disk usage and do not depend on a clock, so a clock that jumps can't empty
+//! the archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
 
 use crate::food_safety;
 use crate::order::{archive_key, archive_number_key, number_of};

@@ -1,4 +1,4 @@
-//! Converts the kitchen's state to rows with keys, and back. RocksDB and snapshots store these rows.
+//! Converts the kitchen's state to and from key-value rows, as stored in RocksDB and in snapshots.
 //!
 //! A value consists of a version byte and MessagePack with field names. Later releases can therefore read it, and a value of the
 //! wrong type is rejected.
@@ -36,7 +36,7 @@ pub trait Archive {
     fn next(&self, after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)>;
 }
 
-/// Rows of an archive or of a saved state, in memory. For simulations and tests.
+/// In-memory row store for an archive or a saved state. Used by simulations and tests.
 pub type InMemory = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// Applies the changes from a log entry to rows in memory.
@@ -158,7 +158,7 @@ pub fn meta_key() -> Vec<u8> {
     key(RowKey::Meta, &0u8)
 }
 
-/// Reads the rules version that is in force from the first row. A new kitchen does not have this row yet.
+/// Reads the active rules version from the first row. A new kitchen does not have this row yet.
 pub fn rules_in(meta: Option<&[u8]>) -> Result<Rules, String> {
     #[derive(Deserialize)]
     struct RulesField {
@@ -224,7 +224,7 @@ impl Kitchen {
     pub fn from_rows(rows: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)>) -> Result<Self, BadRow> {
         let mut kitchen = Self::default();
         for (key, value) in rows {
-            // A damaged key can have any length.
+            // Truncate the key, because a corrupt one can be arbitrarily long.
             let named = || key.escape_ascii().take(200).map(char::from).collect();
             kitchen.load_row(&key, &value).map_err(|why| BadRow { key: named(), why })?;
         }

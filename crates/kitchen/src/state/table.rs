@@ -1,7 +1,7 @@
 //! A table of rows that tracks its changes, so that a commit writes only the changed rows.
 //!
-//! All changes must go through this type, because a change that it does not track would not be written. To detect such changes, a
-//! test rebuilds the kitchen from the written rows after each log entry.
+//! All changes must go through this type, or they will not be persisted. To detect such changes, a test rebuilds the kitchen from
+//! the written rows after each log entry.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeBounds;

@@ -21,8 +21,8 @@ const END_REPORT_MS: Millis = 2_000;
 /// and the robot.
 const UNLOAD_GRACE_MS: Millis = 1_000;
 
-/// Safety margin in milliseconds: a pizza must leave its oven at least this long before it burns, because the reported times are
-/// not exact.
+/// Safety margin for inaccuracy in reported times, in milliseconds. A pizza must leave its oven at least this long before it
+/// burns.
 const CLOCK_MARGIN_MS: Millis = 100;
 
 /// Returns the safety margin for a baked pizza that no robot is taking out: a tenth of its window, but at most one second. The
@@ -32,7 +32,7 @@ fn margin_ms(window_ms: Millis) -> Millis {
 }
 
 impl Kitchen {
-    /// Returns true under rules version 3 and later, which discard food in case of doubt.
+    /// Returns true under rules version 3 and later, which discard food when in doubt.
     pub(crate) fn errs_on_the_safe_side(&self) -> bool {
         self.rules() >= Rules::SAFE_FOOD
     }
@@ -92,8 +92,8 @@ impl Kitchen {
         pizza.bake_end.map(|end| end + if self.bakes_unseen(pizza) { 0 } else { grace_ms })
     }
 
-    /// Returns the time at which a baked pizza is discarded if it is still in its oven. Returns None if it has left the oven, or
-    /// if a robot that may have taken it out has not yet reported to the current node in charge.
+    /// Returns the deadline for unloading a baked pizza, after which it is discarded. Returns None if it has left the oven. Also
+    /// returns None if a robot may have unloaded it but has not yet reported to the current node in charge.
     pub(super) fn burn_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         if !self.errs_on_the_safe_side() {
             return pizza.burn_at;
@@ -138,7 +138,7 @@ impl Kitchen {
         pizza.burn_at.is_some_and(|burns_at| left_at + CLOCK_MARGIN_MS > burns_at)
     }
 
-    /// Discards pizzas that an oven reports as overdue, even if they are not late according to the kitchen's own times.
+    /// Discards pizzas that an oven reports as overdue, even if the kitchen's own clock says otherwise.
     pub(crate) fn discard_reported_overdue(&mut self, oven: &DeviceId, named: &[PizzaId]) {
         let has_slot = |p: &Pizza| p.oven.as_ref().is_some_and(|slot| slot.device == *oven);
         let burnt: Vec<PizzaId> = if named.is_empty() {
@@ -160,8 +160,7 @@ impl Kitchen {
 fn earliest_end(bake: &Attempt, now: Millis) -> Millis {
     let Times { began_at, ended_at, is_estimated } = bake.times.unwrap_or_default();
     let reported = ended_at.filter(|_| !is_estimated).unwrap_or(now);
-    // After a downtime of unknown length, the kitchen's own start time is too late. The oven's start time is then the earlier
-    // one.
+    // Use the earlier of the two start times. After downtime of unknown length, the kitchen's own is later than the actual start.
     let planned = bake.started_at.into_iter().chain(began_at).min().map(|began| began + bake.typ_ms);
     planned.map_or(reported, |planned| planned.min(reported))
 }

@@ -9,7 +9,7 @@ use crate::refusal::Refusal;
 use crate::report::{AttemptId, Job};
 use crate::{Attempt, Device, Kitchen};
 
-/// Maximum time that a loaded oven may wait for a lease, in milliseconds. It covers an election and a switch of brokers.
+/// Maximum time that a loaded oven may wait for a lease, in milliseconds. It covers an election and a broker failover.
 const LEASE_WAIT_MS: Millis = 10_000;
 
 /// An action that is due at a certain time.
@@ -107,7 +107,8 @@ impl Kitchen {
         pizza.transfer_by.filter(|_| !is_silent).map(|at| at + self.lease_wait_ms(pizza).unwrap_or(0))
     }
 
-    /// Returns the extra time for an oven that detects the pizza and only lacks a lease to start the bake. Since rules version 3.
+    /// Returns the deadline extension for an oven that is loaded but still waiting for a lease to start baking. Since rules
+    /// version 3.
     fn lease_wait_ms(&self, pizza: &Pizza) -> Option<Millis> {
         let bake = self.attempts.latest(pizza.id, Job::Bake).filter(|bake| bake.state == AttemptState::Accepted)?;
         let is_loaded = self.lane(bake.lane())?.content.is_some();
@@ -124,7 +125,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if the kitchen can't expect a report about the end of the bake, for example because the oven is lost.
+    /// Returns true if the end of the bake is not expected to be reported, for example because the oven is lost.
     pub(crate) fn bakes_unseen(&self, pizza: &Pizza) -> bool {
         self.attempts.latest(pizza.id, Job::Bake).is_none_or(|a| a.state == AttemptState::Unknown)
     }

@@ -68,8 +68,8 @@ impl Kitchen {
         self.cut_heat(slot);
     }
 
-    /// Handles a robot's claim that contradicts the oven. If the robot did not find its pizza in the slot, the pizza is remade.
-    /// If the slot was blocked, the robot still holds its pizza and can load it into another slot.
+    /// Handles a conflict between the robot's and the oven's reports. If the robot found the slot empty, the pizza is remade. If
+    /// the slot was blocked, the robot still holds the pizza and can load it elsewhere.
     pub(super) fn settle_claim(&mut self, attempt: &Attempt, claim: Claim) {
         let (pizza, slot) = (attempt.id.task.pizza, attempt.touches[1].clone());
         self.dispute_slot(pizza, &attempt.device, &slot, claim);
@@ -93,8 +93,8 @@ impl Kitchen {
         }
     }
 
-    /// Switches off the heat of the slot if a discarded pizza is still in an oven. A person is asked to remove the pizza if no
-    /// robot does.
+    /// If a discarded pizza is still in an oven, switches off the slot's heat and requests manual removal in case no robot takes
+    /// it out.
     pub(crate) fn clear_oven_of(&mut self, pizza: &Pizza) {
         if let Custody::Between(gripper, slot) = &pizza.custody {
             self.dispute_if_undetected(pizza.id, &gripper.device, slot);
@@ -115,7 +115,7 @@ impl Kitchen {
         }
     }
 
-    /// Blocks the slot if a robot has loaded a pizza that is already discarded, and the oven does not detect it.
+    /// Blocks the slot if a robot has loaded an already discarded pizza that the oven does not detect.
     pub(super) fn check_discarded_load(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let pizza = attempt.id.task.pizza;
         let was_loaded = attempt.id.task.job == Job::Load && matches!(outcome, Outcome::Succeeded(_));

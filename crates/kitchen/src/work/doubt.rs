@@ -61,7 +61,7 @@ impl Kitchen {
     /// leader is still granting leases. In addition, clocks can drift by up to 1%. The calculation uses the longest lease ever
     /// configured, and `orphan_ms` from the settings or the device, whichever is larger.
     fn proof_by_time(&self, attempt: &Attempt, named_at: Millis) -> Option<Millis> {
-        // The watchdog of a restarted adapter is gone, so elapsed time does not prove that the arm has left the oven.
+        // A restarted adapter has lost its watchdog, so elapsed time does not prove that the arm has left the oven.
         let reaches_into_oven = matches!(attempt.id.task.job, Job::Load | Job::Unload | Job::Discard);
         if reaches_into_oven && self.devices.get(&attempt.device).is_some_and(|d| d.starts_up) {
             return None;

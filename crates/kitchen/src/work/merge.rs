@@ -1,4 +1,4 @@
-//! Merges a device's report into the state: its tasks, and the results of the latest instructions.
+//! Merges the task states and instruction results from a device report into the kitchen's state.
 
 use crate::Kitchen;
 use crate::attempt::{Attempt, AttemptState, Outcome};
@@ -153,8 +153,7 @@ impl Kitchen {
         }
     }
 
-    /// Handles the refusal of a start that the kitchen had already withdrawn. The kitchen sent the cancellation before it
-    /// received the refusal.
+    /// Handles a refusal that raced with the kitchen's cancellation of the same task.
     fn merge_late_refusal(&mut self, id: &DeviceId, instruction: InstructionId, result: CommandResult) {
         let started_by = |a: &&Attempt| a.instruction == instruction && a.device == *id;
         let attempt = self.attempts.values().find(started_by).map(|a| a.id);

@@ -80,8 +80,7 @@ impl Kitchen {
         if self.errs_on_the_safe_side() { by_pace.max(self.declared_ms(device, action).1) } else { by_pace }
     }
 
-    /// Returns the usual and the maximum duration that a device declares for an action. Both are 0 if it does not declare the
-    /// action.
+    /// Returns a device's declared typical and maximum durations for an action. Both are 0 if the action is not declared.
     pub(crate) fn declared_ms(&self, device: &DeviceId, action: Action) -> (Millis, Millis) {
         let facts = self.devices.get(device).map(|d| &d.facts.actions);
         let fact = facts.and_then(|actions| actions.iter().find(|fact| fact.action == action));
@@ -108,7 +107,7 @@ impl Kitchen {
         *tries
     }
 
-    /// Puts an instruction into the outbox, for the device's current boot.
+    /// Queues an instruction in the outbox, tagged with the device's current boot ID.
     pub(crate) fn instruct(&mut self, device: &DeviceId, op: Op, ttl_ms: Millis) -> InstructionId {
         let id = self.next_instruction();
         let boot = self.devices.get(device).and_then(|d| d.boot).unwrap_or(0);

@@ -1,4 +1,5 @@
-//! Instructions that their devices have not confirmed yet. All published instructions come from here.
+//! Defines the instructions that wait in the outbox until a device confirms them. All published instructions come from the
+//! outbox.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,12 +11,12 @@ use crate::vocabulary::Action;
 /// An instruction to a device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Instruction {
-    /// Log index of the decision, and a sequence number.
+    /// Index of the log entry that created the instruction, plus a sequence number.
     pub id: InstructionId,
     pub device: DeviceId,
     /// Boot ID of the device. After a reboot, the device refuses the instruction.
     pub boot: u64,
-    /// Kitchen time of the decision.
+    /// Kitchen time when the instruction was created.
     pub created_at: Millis,
     /// Time to live, from `created_at`.
     pub ttl_ms: Millis,
@@ -50,7 +51,7 @@ pub struct Task {
     pub action: Action,
     pub lane: Lane,
     pub params: Params,
-    /// The task expires if it has not started within this time after the device received it.
+    /// The task expires if the device does not start it within this time of receiving it.
     pub start_within_ms: Millis,
     /// Watchdog: the device stops the task after this time. 0 if there is no watchdog.
     pub max_ms: Millis,
@@ -58,7 +59,7 @@ pub struct Task {
     pub after: Option<After>,
 }
 
-/// Condition for the start of a task.
+/// Precondition for starting a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum After {

@@ -23,7 +23,7 @@ impl Kitchen {
         let began_at = attempt.times.and_then(|times| times.began_at).unwrap_or(now);
         attempt.started_at.get_or_insert(began_at);
         let longest = attempt.max_ms.unwrap_or(2 * attempt.typ_ms);
-        // An attempt that was in doubt no longer has a deadline, so it gets a new one.
+        // An attempt loses its deadline while in doubt, so set a new one.
         if first || attempt.due_at.is_none() {
             attempt.due_at = Some(now + longest + grace);
         }
@@ -146,7 +146,7 @@ impl Kitchen {
         }
     }
 
-    /// Records the success or failure of an attempt for its device.
+    /// Updates the device's success and failure counts from the outcome of an attempt.
     fn judge_by_outcome(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let pizza = attempt.id.task.pizza;
         match outcome {

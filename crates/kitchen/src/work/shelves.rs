@@ -74,8 +74,8 @@ impl Kitchen {
         }
     }
 
-    /// Asks a person to clear the shelf slot of a discarded pizza, because robots do not clear shelves. If a robot is already
-    /// fetching the pizza, it may still take the pizza away.
+    /// Asks an operator to remove a discarded pizza from its shelf, because robots do not clear shelves. A fetch that is already
+    /// in progress may still remove it.
     pub(crate) fn ask_about_shelf_of(&mut self, pizza: &Pizza) {
         if let Some(place) = pizza.place().filter(|p| self.is_on_shelf(p)).cloned() {
             self.raise_once(Question::ClearLane { place });

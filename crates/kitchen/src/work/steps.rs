@@ -77,8 +77,8 @@ impl Kitchen {
         }
     }
 
-    /// Waits for the oven to confirm that it has the pizza, because the robot no longer holds it. If the oven is lost, the
-    /// kitchen assumes that the pizza is in the oven. The unload will show whether that is true.
+    /// Waits for the oven to confirm a load after the robot has released the pizza. If the oven is lost, the pizza is assumed to
+    /// be inside until the unload shows otherwise.
     fn await_oven(&mut self, load: &Attempt, gripper: Place, slot: Place, transfer_ms: u64) {
         let (id, now) = (load.id.task.pizza, self.meta.now);
         let put_in_at = load.ended_at(now);
@@ -217,7 +217,7 @@ impl Kitchen {
         }
     }
 
-    /// Makes a pizza wait for the verdict of this inspection, if its recipe contains the inspection.
+    /// Holds a pizza for this inspection if its recipe calls for it.
     fn open_gate(&mut self, id: PizzaId, job: Job) {
         let since = self.meta.now;
         let Some(recipe) = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)) else { return };

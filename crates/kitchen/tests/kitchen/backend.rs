@@ -1,5 +1,5 @@
-//! Tests backend orders. They start only while the assignment lease is valid, and only after the backend has acknowledged that they are
-//! about to start. They are never made twice.
+//! Tests backend orders. They start only while the assignment lease is valid, and only after the backend has acknowledged the start
+//! announcement. They are never made twice.
 
 use brigade_kitchen::feed::News;
 use brigade_kitchen::{BackendAnswer, Command, OrderStatus, PizzaState as S, Reply};

@@ -1,5 +1,5 @@
-//! Random steps for a simulated kitchen: requests, faults and repairs. A whole sequence is generated first, and then executed. At the end,
-//! all faults are repaired.
+//! Generates a random sequence of requests, faults and repairs, and then runs it against a simulated kitchen. All remaining faults are
+//! repaired at the end.
 
 use brigade_kitchen::{Command, CommandResult, DeviceId, Directive, Life, Millis, Mode, OrderStatus};
 use proptest::prelude::*;

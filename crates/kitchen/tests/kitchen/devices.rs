@@ -78,8 +78,7 @@ fn device_with_duplicate_id_recovers_after_restart() {
     line.report_from_earlier_boot("b1");
     let asked = line.questions().iter().map(|i| i.question.text()).collect::<String>();
     assert!(asked.contains("restart the other one"), "{asked}");
-    // The device with the earlier boot ID stays on. The kitchen assumes that this boot has ended, so it keeps raising the incident until
-    // the device is restarted.
+    // The device with the stale boot ID is the one left running, so the kitchen keeps raising the incident until it is restarted.
     let former = line.device("b1").boot - 1;
     line.device("b1").power_off();
     line.device("b1").power_on(former);

@@ -212,7 +212,7 @@ impl Line {
         }
     }
 
-    /// Switches a device off, and on again after `off_ms` with a new boot ID.
+    /// Power-cycles a device. It comes back after `off_ms` with a new boot ID.
     pub fn reboot(&mut self, id: &str, off_ms: Millis) {
         self.device(id).power_off();
         self.pass(off_ms);

@@ -167,7 +167,7 @@ fn replica_restored_from_rows_continues_hash_chain() {
         line.order(&format!("first{n}"), &["plain", "plain"]);
     }
     line.until("half are done", |l| (0..4).all(|n| l.end_of(&format!("first{n}")).is_some()));
-    // After a restart or the installation of a snapshot, a replica has only the rows.
+    // After a restart or a snapshot install, a replica must rebuild its state from the rows alone.
     line.restore_third();
     line.take_charge(true);
     line.order("second", &["plain", "plain", "plain"]);

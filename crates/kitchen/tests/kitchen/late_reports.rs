@@ -9,7 +9,7 @@ use brigade_kitchen::{
 use crate::line::{Line, quick};
 use crate::safe_food::{baking, discards, ends_ready};
 
-/// Returns a kitchen with one pizza, for which this job has just started.
+/// Returns a kitchen in which `job` has just started on the only pizza.
 fn running(job: Job) -> Line {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
@@ -32,7 +32,7 @@ fn has_incident(line: &Line, is_wanted: impl Fn(&Question) -> bool) -> bool {
 }
 
 #[test]
-fn unload_during_outage_counts_as_timely_only_if_measured() {
+fn pizza_unloaded_during_outage_requires_measured_timestamps() {
     for (is_measured, expected) in [(true, vec![]), (false, vec![Spoiled::Burnt])] {
         let mut line = running(Job::Unload);
         line.outage(50_000);
@@ -88,7 +88,7 @@ fn undetected_pizza_blocks_slot_even_if_order_is_cancelled() {
 }
 
 #[test]
-fn heat_is_switched_off_if_cancellation_overtakes_start_of_bake() {
+fn cancellation_racing_with_bake_start_cuts_heat() {
     let mut line = running(Job::Load);
     line.direct("a1", Directive::Hold);
     line.outage(2_500);
@@ -150,7 +150,7 @@ fn emergency_stop_during_startup_holds_zone() {
 }
 
 #[test]
-fn exit_of_new_robot_is_planned_with_its_declared_time() {
+fn exit_reservation_uses_declared_time_for_new_robot() {
     let mut line = Line::new(1, 1, 0, 0);
     line.install_with("a1", DeviceKind::AfterOven, |facts| {
         for action in facts.actions.iter_mut().filter(|a| a.action == Action::Unload) {
@@ -164,7 +164,7 @@ fn exit_of_new_robot_is_planned_with_its_declared_time() {
 }
 
 #[test]
-fn robot_is_not_declared_stuck_because_of_outage() {
+fn outage_does_not_mark_robot_as_stuck() {
     let mut line = running(Job::Finish);
     line.outage(20_000);
     line.take_charge(true);

@@ -16,7 +16,7 @@ use brigade_kitchen::{
 use crate::model::ModelDevice;
 use crate::world::World;
 
-/// A replica, with the rows that it has written.
+/// A replica and its persisted rows.
 #[derive(Clone, Default)]
 pub struct Replica {
     pub kitchen: Kitchen,
@@ -113,7 +113,7 @@ impl Line {
         line
     }
 
-    /// Returns a kitchen with the given numbers of before-oven robots, ovens with one slot, after-oven robots and cameras.
+    /// Returns a kitchen with the given numbers of before-oven robots, single-slot ovens, after-oven robots and cameras.
     pub fn new(before: u8, ovens: u8, after: u8, cameras: u8) -> Self {
         let mut line = Self::bare();
         let kinds = [
@@ -212,8 +212,7 @@ impl Line {
         }
     }
 
-    /// Applies a response from the main backend. It acknowledges the outcomes up to `acknowledged`, and allows backend orders to start
-    /// during the next five minutes.
+    /// Applies a backend response that acknowledges outcomes up to `acknowledged` and grants a five-minute assignment lease.
     pub fn apply_backend_answer(&mut self, acknowledged: u64) {
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, acknowledged, ..BackendAnswer::default() }));

@@ -13,7 +13,7 @@ use crate::world::{World, place};
 
 /// Duration of a lease, in milliseconds.
 pub const LEASE_MS: Millis = 3_000;
-/// How long a task with `after` may still start after its lease has ended, in milliseconds.
+/// Grace period for starting a task with an `after` condition once its lease has expired, in milliseconds.
 const ORPHAN_MS: Millis = 10_000;
 
 /// A task on the device.
@@ -39,7 +39,7 @@ pub struct Faults {
     pub off: bool,
     /// The device sends heartbeats, but does nothing else.
     pub hung: bool,
-    /// The device's motion and watchdog hang. The device still receives instructions, but its task never makes progress.
+    /// Both the mechanism and the watchdog are frozen. The device still receives instructions, but its task never makes progress.
     pub frozen: bool,
     /// Number of upcoming rounds in which to drop the device's report. Heartbeats still arrive.
     pub mute: u32,
@@ -296,7 +296,7 @@ impl ModelDevice {
         self.tasks.values().filter_map(moment).min()
     }
 
-    /// Continues the device's tasks. If the device is stopped, they are delayed by `paused_ms`, the time since the last call.
+    /// Advances the device's tasks. If the device is stopped, they are delayed by `paused_ms`, the time since the last call.
     pub fn work(&mut self, now: Millis, paused_ms: Millis, world: &mut World) {
         if self.faults.off || self.faults.hung || self.faults.frozen {
             return self.delay(paused_ms);
@@ -462,7 +462,7 @@ impl ModelDevice {
         report
     }
 
-    /// Forgets the pizza on a lane, after a person has removed it.
+    /// Forgets a pizza that was removed from its lane by hand.
     pub fn forget(&mut self, place: &Place) {
         self.names.remove(&place.lane);
     }

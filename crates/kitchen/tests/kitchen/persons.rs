@@ -5,7 +5,7 @@ use brigade_kitchen::{Decision, OrderStatus, PizzaState as S, Question, Refusal,
 
 use crate::line::Line;
 
-/// Returns a kitchen in which the location of a pizza is unknown: the robot and the oven were lost while the robot was loading the pizza.
+/// Returns a kitchen with a missing pizza. Both the robot and the oven were lost during the load.
 fn uncertain() -> Line {
     let mut line = Line::new(2, 2, 1, 0);
     line.order("o1", &["plain"]);

@@ -122,7 +122,7 @@ fn orders_due_much_later_do_not_overtake_urgent_order() {
     assert_eq!(begun, ["soon"]);
 }
 
-/// Adds a recipe whose finishing step takes longer than a baked pizza may stay in its oven.
+/// Adds a recipe whose finishing step takes longer than its window.
 fn add_slow_finish_recipe(line: &mut Line) {
     let mut recipe = quick("slow", Gate::None);
     (recipe.window_ms, recipe.finish_ms, recipe.stale_ms) = (10_000, 30_000, 600_000);

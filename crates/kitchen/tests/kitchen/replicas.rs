@@ -1,4 +1,4 @@
-//! Tests that the harness detects replicas with different states.
+//! Tests that the harness detects diverging replicas.
 
 use brigade_kitchen::{Command, Entry};
 

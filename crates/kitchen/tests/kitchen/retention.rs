@@ -1,5 +1,4 @@
-//! Tests the deletion of old archive rows. All replicas delete the same rows, a few at a time, and only under a rules version that supports
-//! this.
+//! Tests archive retention. All replicas must delete the same rows, a few at a time, and only if the rules version supports retention.
 
 use brigade_kitchen::food_safety::{FORMAT, KeptRecord, archive_key as record_key, number_of};
 use brigade_kitchen::recipe::KEPT_MIN;

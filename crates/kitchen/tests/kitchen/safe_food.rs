@@ -12,7 +12,7 @@ use brigade_kitchen::{
 
 use crate::line::{Line, quick};
 
-/// Returns a kitchen with one pizza, which is in an oven.
+/// Returns a kitchen with a single pizza in the oven.
 pub fn baking(before: u8, ovens: u8, after: u8) -> Line {
     let mut line = Line::new(before, ovens, after, 0);
     line.order("o1", &["plain"]);
@@ -145,7 +145,7 @@ fn is_running_inspection(attempt: &Attempt) -> bool {
     attempt.id.task.job.action() == Action::Inspect && attempt.started_at.is_some()
 }
 
-/// The oven took too long, so the time at which the bake ended does not prove that the pizza is good.
+/// The bake overran, so its end time alone does not prove that the pizza is good.
 #[test]
 fn overlong_bake_is_detected_from_start_time() {
     let mut line = Line::new(1, 1, 1, 0);
@@ -154,7 +154,7 @@ fn overlong_bake_is_detected_from_start_time() {
     line.until_state(S::Baking);
     line.device("oven1").ages = Some(Ages { began_ms: Some(65_000), ended_ms: Some(10_000), is_measured: true });
     line.outage(22_000);
-    // The clocks of all replicas had stopped. According to these clocks, the bake has just begun.
+    // Kitchen time stood still during the outage, so the bake appears to have just begun.
     line.take_charge(false);
     ends_ready(&mut line);
     assert_eq!(discards(&line), [Spoiled::Burnt]);
@@ -224,7 +224,7 @@ fn disputed_slot_is_blocked_until_manually_cleared() {
     line.assert_sound();
 }
 
-/// The oven's broker stopped together with the former leader, so the oven's report about the bake arrives several seconds late.
+/// The oven's broker went down with the old leader, so the oven's bake report arrives several seconds late.
 #[test]
 fn late_oven_report_after_failover_does_not_cause_dispute() {
     let mut line = Line::new(1, 1, 1, 0);
@@ -249,7 +249,7 @@ fn slow_robot_within_declared_limits_completes_order() {
             (action.typ_ms, action.max_ms) = (18_000, 30_000);
         }
     });
-    // This robot needs 18 s for a load that should take 2 s according to the recipe.
+    // This robot takes 18 s to load, instead of the recipe's 2 s.
     line.device("b1").faults.slow_percent = 900;
     line.configure(|s| s.failures_max = 1);
     line.pass(1_000);

@@ -14,7 +14,7 @@ fn discards(line: &Line) -> Vec<Spoiled> {
     line.events.iter().filter_map(reason).collect()
 }
 
-/// Returns a kitchen with one order, whose only pizza is in this state.
+/// Returns a kitchen with a single pizza in the given state.
 fn at(state: S, before: u8, ovens: u8, after: u8) -> Line {
     let mut line = Line::new(before, ovens, after, 0);
     line.order("o1", &["plain"]);
@@ -559,7 +559,7 @@ fn robot_that_fails_its_trial_task_returns_to_quarantine() {
 
 // 19
 #[test]
-fn robot_reconnected_without_reboot_continues_its_work() {
+fn robot_resumes_work_after_reconnecting_without_reboot() {
     let mut line = at(S::Baking, 1, 1, 1);
     line.until_state(S::Unloading);
     line.device("a1").faults.cut = true;

@@ -1,6 +1,6 @@
 //! The physical world: where each pizza is, which attempts were started, and which pizzas were packed. It has no access to the kitchen.
 //!
-//! Model devices change it. Tests read `violations`, which must stay empty.
+//! The model devices update this state. Tests read `violations`, which must stay empty.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ pub struct World {
     pub packed: Vec<PizzaId>,
     /// Maps each started attempt to its device.
     pub started: BTreeMap<AttemptId, DeviceId>,
-    /// Physical events that must never happen.
+    /// Safety violations observed so far.
     pub violations: Vec<String>,
 }
 

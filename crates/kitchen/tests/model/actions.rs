@@ -24,8 +24,7 @@ pub enum Action {
     TakeCharge,
     /// The kitchen opens the next attempt on this device.
     Open { device: u8 },
-    /// A controller that has been replaced opens an attempt in its own view, although the entry is never committed. Only possible without
-    /// the guard `commit_first`.
+    /// A deposed leader opens an attempt locally, but the entry is never committed. Only possible if the `commit_first` guard is disabled.
     OpenAlone { node: u8, device: u8 },
     /// `request_cancel`: the attempt is overdue or no longer wanted.
     RequestCancel { attempt: usize },
@@ -115,7 +114,7 @@ impl Protocol {
             match (state.leader().judged[d], state.leader().overdue[d]) {
                 (Some(_), _) => actions.push(Action::JudgeDevice { device }),
                 (None, Some(_)) => actions.push(Action::DeadlinesDue { device }),
-                // The loss of a device without an attempt changes nothing that the properties check.
+                // Losing an idle device does not affect any property.
                 (None, None) if works && !kitchen.devices[d].is_lost => {
                     actions.extend([Action::Judge { device }, Action::ProposeDeadlines { device }]);
                 }
@@ -157,7 +156,7 @@ impl Protocol {
                 _ => {}
             }
         }
-        // Skip a device without messages and tasks. A reboot or a higher epoch would have the same effect later.
+        // Skip devices with no messages or tasks. A reboot or a higher epoch can be deferred without changing its effect.
         let is_addressed = state.bus.iter().any(|m| m.is_for(device)) || robot.tasks.iter().any(|t| t.is_open());
         if is_addressed {
             let may_reboot =

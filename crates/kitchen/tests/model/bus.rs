@@ -53,7 +53,7 @@ pub struct Report {
 }
 
 impl Message {
-    /// Returns true for an instruction or a lease for this device.
+    /// Returns true if the message is an instruction or lease addressed to this device.
     pub fn is_for(&self, of: u8) -> bool {
         match self {
             Self::Cmd(Cmd { device, .. }) | Self::Lease(Lease { device, .. }) => *device == of,

@@ -1,5 +1,5 @@
-//! Checks the model with all guards, and then with one guard switched off at a time. Without the guard, a property must be violated.
-//! Otherwise, the model does not cover the guard.
+//! Checks the model with all guards enabled, and then with each guard disabled in turn. Disabling a guard must violate a property;
+//! otherwise, the model does not exercise that guard.
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -10,19 +10,19 @@ use super::actions::Protocol;
 use super::guards::{Bounds, Guards};
 use super::properties::{ALONE, EARLIER_BOOT, FENCED, LEASED, ONCE, OVER};
 
-/// The smallest spans for which every guard still matters. One device may reboot at any time.
+/// The smallest bounds that still exercise every guard. One device may reboot at any time.
 const FULL: Bounds = Bounds { lease: 2, max: 1, margin: 2, orphan: 0, tenures: 2, reboots: 1 };
 /// Bounds for tasks with `after`, which may still start up to two time units after their lease has ended.
 const AFTER: Bounds = Bounds { lease: 1, orphan: 2, reboots: 0, ..FULL };
 /// Bounds for guards that do not involve reboots.
 const SMALL: Bounds = Bounds { reboots: 0, ..FULL };
-/// Bounds for guards that do not depend on the length of spans.
+/// Bounds for guards that do not depend on durations.
 const SHORT: Bounds = Bounds { lease: 1, margin: 1, ..SMALL };
 /// Bounds for guards that involve neither reboots nor a second controller.
 const ONE_TENURE: Bounds = Bounds { tenures: 1, ..SMALL };
 
-/// Explores every state of the protocol with all guards, and checks all properties. Every event must occur, except those in `impossible`,
-/// which can't occur within these bounds.
+/// Explores the full state space with all guards enabled, and checks all properties. Every event must be reachable, except those in
+/// `impossible`, which these bounds rule out.
 fn assert_all_hold(bounds: Bounds, impossible: &[&str]) {
     let begun = Instant::now();
     let checker = Protocol { guards: Guards::ALL, bounds }.checker().threads(1).spawn_bfs().join();

@@ -16,7 +16,7 @@ pub struct Controller {
     /// For each device, the age of a heartbeat that has passed the quorum-lease check but has not been answered yet. This models a pause
     /// between the check and the response.
     pub admitted: [Option<Span>; 2],
-    /// For each attempt, how long ago a lease of this tenure last listed it.
+    /// For each attempt, the time since it was last listed in a lease during this tenure.
     pub named: [Option<Span>; ATTEMPTS],
     /// Devices that receive no leases.
     pub withheld: [bool; 2],
@@ -58,7 +58,7 @@ impl Controller {
         self.view.as_ref().unwrap_or(kitchen)
     }
 
-    /// `QuorumLease::holds`: another node can be elected up to one maximum election timeout before the lease ends.
+    /// Mirrors `QuorumLease::holds`. The lease can outlast another node's election by up to the maximum election timeout.
     pub fn quorum_holds(&self, guards: &Guards, bounds: &Bounds) -> bool {
         let lasts = self.replaced.is_none_or(|ago| ago <= bounds.margin);
         self.epoch > 0 && (lasts || !guards.quorum_lease)

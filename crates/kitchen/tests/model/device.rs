@@ -125,7 +125,7 @@ impl Device {
         task.state == TaskState::Waiting && is_named && !is_moving
     }
 
-    /// Starts a task. Records violations even if the guards against them are switched off.
+    /// Starts a task and records any violations, regardless of which guards are enabled.
     pub fn start(&mut self, attempt: usize, record: &mut Record, bounds: &Bounds) {
         let named = self.tasks[attempt].named;
         let is_leased = |n: Named| n.epoch == self.fence && n.sent < bounds.start();
@@ -149,7 +149,7 @@ impl Device {
         }
     }
 
-    /// Changes the state of a task. Data that the new state does not need is cleared, so that equivalent situations have the same state.
+    /// Sets a task's state and clears unused fields, so that equivalent states compare equal.
     pub fn change(&mut self, attempt: usize, state: TaskState) -> bool {
         let task = &mut self.tasks[attempt];
         if task.state == state {

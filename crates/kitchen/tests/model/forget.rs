@@ -21,8 +21,8 @@ impl State {
             leader.named[0] = None;
             (leader.judged, leader.overdue, leader.withheld) = ([None; 2], [None; 2], [false; 2]);
         }
-        // Proof by time counts from the last lease that listed the attempt. That lease was granted after the tenure began, so the start of
-        // the tenure no longer matters.
+        // The proof deadline is measured from the last lease that listed the attempt. That lease was granted during this tenure, so the
+        // start of the tenure no longer matters.
         let is_named = leader.named[0].is_some();
         if is_over || is_named {
             self.kitchen.since = Span::MAX;
@@ -34,7 +34,7 @@ impl State {
         self.forget_former_leaders(guards, bounds);
     }
 
-    /// Resets former leaders whose messages every device would refuse.
+    /// Resets a deposed leader once every device would reject its messages.
     fn forget_former_leaders(&mut self, guards: &Guards, bounds: &Bounds) {
         let (epoch, devices) = (self.kitchen.epoch, self.devices);
         let may_listen =
@@ -60,8 +60,8 @@ impl State {
 
 impl Cmd {
     fn matters(&self, device: &Device, guards: &Guards) -> bool {
-        // Keep instructions for another boot, because a property requires that such instructions exist. Other instructions without effect
-        // can be removed: devices learn the epochs that they contain in other ways, too.
+        // Keep instructions with a different boot ID, because a reachability property needs them. Other no-op instructions can be dropped,
+        // since devices have other ways to learn the epoch.
         let is_for_it = self.boot == device.boot || !guards.boot_check;
         let is_new = match (self.op, device.tasks[self.attempt].state) {
             (_, TaskState::Missing) | (Op::Cancel, TaskState::Waiting | TaskState::Running) => true,

@@ -3,14 +3,14 @@
 
 use super::state::Span;
 
-/// Guards against performing a step twice. The real protocol has all of them.
+/// Safeguards that prevent a step from running twice. All are enabled in the real protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Guards {
     /// A device refuses messages whose epoch is lower than the highest it has seen (`Session::execute_instruction`, `apply_lease`).
     pub epoch_check: bool,
-    /// A device refuses instructions and leases for another boot (`Session::execute_instruction`, `apply_lease`).
+    /// A device refuses instructions and leases with a different boot ID (`Session::execute_instruction`, `apply_lease`).
     pub boot_check: bool,
-    /// A device starts only tasks that a valid lease lists (`Tasks::may_start`).
+    /// A device starts a task only if it is listed in a valid lease (`Tasks::may_start`).
     pub start_lease: bool,
     /// A device measures the duration of a lease from when it sent the heartbeat, not from when the lease arrived (`Pulse::answered`).
     pub lease_from_sending: bool,
@@ -20,15 +20,16 @@ pub struct Guards {
     pub names_remembered: bool,
     /// A device that is considered lost receives no lease until it is live again (`Memory::withheld`).
     pub withheld: bool,
-    /// Leases do not list overdue attempts (`lease::answer`), because proof by time counts from the entry that marks them as overdue.
+    /// Leases do not list overdue attempts (`lease::answer`), because the proof deadline is measured from the entry that marks them as
+    /// overdue.
     pub overdue_unnamed: bool,
     /// Attempts on a lost device stay UNKNOWN until there is proof that they have ended (`Kitchen::doubt`).
     pub proof: bool,
     /// Attempts from a former tenure are treated as if leases had listed them until the end of that tenure (`Kitchen::doubt_attempts`).
     pub former_names: bool,
-    /// The deadline for proof by time includes a safety margin (`Kitchen::proof_by_time`).
+    /// The proof deadline includes a safety margin (`Kitchen::proof_by_time`).
     pub margin: bool,
-    /// For tasks with `after`, the deadline for proof by time also includes `orphan_ms` (`Kitchen::proof_by_time`).
+    /// For tasks with `after`, the proof deadline also includes `orphan_ms` (`Kitchen::proof_by_time`).
     pub orphan: bool,
     /// Instructions are sent only after they have been committed and applied.
     pub commit_first: bool,
@@ -53,7 +54,7 @@ impl Guards {
     };
 }
 
-/// The protocol's time spans, in small units, and the limits of the search.
+/// Protocol durations, in ticks, and search limits.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
     /// Duration of a lease: `l_ms`.
@@ -71,15 +72,15 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// Returns the wait required for proof by time (d), measured from the last lease that listed the attempt: lease + watchdog + margin,
-    /// plus `orphan_ms` for tasks with `after`.
+    /// Returns how long to wait before `Outcome::ByTime` applies: lease + watchdog + margin, plus `orphan_ms` for tasks with `after`. The
+    /// wait is measured from the last lease that listed the attempt.
     pub fn proof(&self, guards: &Guards) -> Span {
         let margin = if guards.margin { self.margin } else { 0 };
         let orphan = if guards.orphan { self.orphan } else { 0 };
         self.lease + self.max + margin + orphan
     }
 
-    /// Returns how long a lease allows a task to start, measured from the heartbeat that the lease answers.
+    /// Returns how long a lease remains valid for starting a task, measured from the corresponding heartbeat.
     pub fn start(&self) -> Span {
         self.lease + self.orphan
     }

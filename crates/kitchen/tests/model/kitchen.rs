@@ -22,7 +22,7 @@ pub struct Kitchen {
 pub struct Known {
     pub boot: u8,
     pub rev: u8,
-    /// LOST or STUCK: no new work.
+    /// True if the device is LOST or STUCK, and so gets no new work.
     pub is_lost: bool,
 }
 
@@ -63,7 +63,7 @@ pub enum Outcome {
     NeverNamed,
     /// (d) Enough time has passed.
     ByTime,
-    /// No proof. Only possible without the guard `proof`.
+    /// No proof. Only possible if the `proof` guard is disabled.
     Guessed,
 }
 
@@ -72,12 +72,12 @@ impl Attempt {
         matches!(self.state, AttemptState::Over(_))
     }
 
-    /// Returns true if the attempt's start is in the outbox. It can then be sent, and leases can list it.
+    /// Returns true if the attempt's start instruction is in the outbox. It can then be sent, and leases can list it.
     pub fn is_in_outbox(&self) -> bool {
         !self.is_cancelled && !matches!(self.state, AttemptState::Unknown | AttemptState::Over(_))
     }
 
-    /// Mirrors `end_attempt`. Data that only an open attempt needs is cleared, so that equivalent situations have the same state.
+    /// Mirrors `end_attempt`. Clears unused fields, so that equivalent states compare equal.
     fn end(&mut self, outcome: Outcome) {
         let state = AttemptState::Over(outcome);
         *self = Self { device: self.device, boot: 0, epoch: 0, state, proof_in: 0, is_cancelled: false };
@@ -129,7 +129,7 @@ impl Kitchen {
         BOTH.into_iter().filter(move |d| is_wanted && !devices[usize::from(*d)].is_lost && !(is_first && *d == 1))
     }
 
-    /// `open_attempt`: opens an attempt and puts its start into the outbox, for the device's current boot.
+    /// `open_attempt`: opens an attempt and queues its start instruction with the device's current boot ID.
     pub fn open_attempt(&mut self, device: u8) {
         let (boot, epoch) = (self.devices[usize::from(device)].boot, self.epoch);
         let state = AttemptState::Planned;
@@ -161,7 +161,8 @@ impl Kitchen {
         }
     }
 
-    /// `device_lost` and `device_stuck`: every attempt on the device becomes UNKNOWN, except those that no lease can have listed.
+    /// `device_lost` and `device_stuck`: every attempt on the device becomes UNKNOWN, unless it is known never to have been listed in a
+    /// lease.
     pub fn doubt_attempts(&mut self, device: u8, named: [Option<Span>; ATTEMPTS], guards: &Guards, bounds: &Bounds) {
         let (epoch, since) = (self.epoch, self.since);
         self.devices[usize::from(device)].is_lost = true;

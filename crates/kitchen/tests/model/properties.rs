@@ -56,8 +56,7 @@ fn follows(state: &State, outcome: Outcome) -> bool {
     state.kitchen.attempts[0].is_some_and(|a| a.state == AttemptState::Over(outcome)) && running(state).any(|n| n == 1)
 }
 
-/// Returns true if the bus contains an instruction from a former leader that its device would refuse, because the device has seen a higher
-/// epoch.
+/// Returns true if an in-flight instruction from a deposed leader would be rejected for its stale epoch.
 fn refuses_stale(protocol: &Protocol, state: &State) -> bool {
     state.bus.iter().any(|message| match message {
         Message::Cmd(cmd) => {

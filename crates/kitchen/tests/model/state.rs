@@ -36,7 +36,7 @@ pub struct Record {
     pub starts: [u8; ATTEMPTS],
     /// A device started a task under a lower epoch than the highest it had seen.
     pub below_fence: bool,
-    /// A device started a task that no valid lease listed.
+    /// A device started a task without a valid lease.
     pub unleased: bool,
     /// Number of reboots across all devices.
     pub reboots: u8,

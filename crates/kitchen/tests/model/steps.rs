@@ -1,4 +1,4 @@
-//! Effects of each action on the state.
+//! Applies actions to the model's state.
 
 use super::actions::{Action, Protocol};
 use super::bus::{Cmd, Message};
@@ -77,8 +77,8 @@ impl Protocol {
         state.leader_mut().take_charge(epoch);
     }
 
-    /// Applies `DeadlinesDue`. The entry does not say which attempts leases have listed. Any attempt may therefore have been listed until
-    /// the time of the entry.
+    /// Applies `DeadlinesDue`. The entry carries no lease history, so every attempt is assumed to have been leased up to the entry's
+    /// timestamp.
     fn deadlines_due(&self, state: &mut State, device: u8) {
         let at = state.leader_mut().overdue[usize::from(device)].take();
         state.kitchen.doubt_attempts(device, [at; ATTEMPTS], &self.guards, &self.bounds);

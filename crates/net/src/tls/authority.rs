@@ -18,7 +18,7 @@ use super::Error;
 
 /// Validity of a CA certificate, in days.
 pub const AUTHORITY_DAYS: i64 = 3_650;
-/// Validity of other certificates, in days: the longest that all browsers accept.
+/// Validity of leaf certificates, in days. This is the maximum that all browsers accept.
 pub const CERTIFICATE_DAYS: i64 = 825;
 /// How far to backdate new certificates, so that machines whose clocks are behind accept them immediately.
 const BACKDATED_BY: Duration = Duration::hours(1);

@@ -32,7 +32,7 @@ pub use identity::{Identity, follow};
 #[cfg(feature = "server")]
 pub use node::Node;
 
-/// File name of the CA certificate for the API and the broker. This file and the following ones are in each node's directory.
+/// File name of the CA certificate for the API and the broker. Each node's directory contains this file and those below.
 pub const CA: &str = "ca.pem";
 /// Certificate of the node's API and broker.
 pub const NODE: &str = "node.pem";

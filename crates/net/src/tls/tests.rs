@@ -71,7 +71,7 @@ fn refresh_loads_renewed_certificate_only_with_matching_key() {
 }
 
 #[test]
-fn load_error_names_missing_or_malformed_file() {
+fn load_reports_which_file_is_missing_or_malformed() {
     let site = Site::new();
     let missing = Node::load(site.dir.path()).unwrap_err().to_string();
     assert!(missing.contains("node.pem") && missing.contains("brigade certs issue"), "{missing}");

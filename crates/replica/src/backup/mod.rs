@@ -40,7 +40,6 @@ pub struct Summary {
     /// The kitchen's rules version.
     pub rules: Rules,
     pub incarnation: u32,
-    /// Number of open orders.
     pub open_orders: u64,
     /// Number of closed orders in the archive.
     pub archived_orders: u64,
@@ -51,7 +50,7 @@ pub struct Summary {
     pub bytes: u64,
 }
 
-/// Why a backup can't be created, trusted or restored.
+/// An error from creating, verifying or restoring a backup.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file can't be read or written.

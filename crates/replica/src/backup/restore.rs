@@ -27,9 +27,9 @@ use super::super::store::{ARCHIVE, STATE, Store, key};
 use super::super::types::{LogId, StoredMembership, Vote};
 use super::{Error, Summary, verify};
 
-/// Upper bound on the rate of log entries since `OLDEST_S`. No disk can commit faster.
+/// Upper bound on log entries per second, averaged since `OLDEST_S`. No disk can commit faster.
 const INDICES_PER_SECOND: u64 = 1_000;
-/// 2023-11-14, in seconds since 1970. No kitchen is older.
+/// 2023-11-14, in seconds since 1970. No kitchen existed before this date.
 const OLDEST_S: u64 = 1_700_000_000;
 /// Minimum distance between the backup's last index and the first index of the new log, in case the clock is wrong.
 const INDICES_AHEAD: u64 = 1_000_000;

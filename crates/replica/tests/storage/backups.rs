@@ -152,7 +152,7 @@ async fn backup_of_directory_includes_unapplied_entries() {
         old.stop(id).await;
     }
     old.stop(follower).await;
-    // The leader is alone now, and stores an entry that no other replica acknowledges.
+    // The leader is now the only running replica, so it stores an entry that no other replica acknowledges.
     let alone = leader.clone();
     let lost = tokio::spawn(async move { alone.propose(place("stored"), None).await });
     let at = leader.status().last_log;

@@ -145,7 +145,7 @@ impl Cluster {
         &self.running[&id].node
     }
 
-    /// Waits for a leader that a majority has recently acknowledged.
+    /// Waits for a leader with a recent quorum acknowledgement.
     pub async fn leader(&self) -> RaftNode {
         wait_for("a leader", || {
             let mut nodes = self.running.values().map(|member| &member.node);

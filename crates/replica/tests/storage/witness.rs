@@ -133,7 +133,7 @@ async fn witness_leads_only_as_last_resort() {
         });
         let new = eligible_leader(&cluster).await;
         if led.is_finished() {
-            // The other replica had enough time for an election, but was too slow on a busy machine.
+            // On a busy machine, the other replica may be too slow to get elected. Check that the witness waited long enough.
             let (_, after) = led.await.unwrap();
             assert!(
                 after + Duration::from_millis(500) > patience,

@@ -1,4 +1,4 @@
-//! Removes secrets from diagnostics: the values of secret settings from configurations, and API tokens from any text.
+//! Redacts secrets in diagnostics: secret values in configuration files, and API tokens in any text.
 
 use toml::{Table, Value};
 
@@ -20,7 +20,7 @@ pub fn configuration(text: &str) -> Result<String, String> {
 fn redact_table(table: &mut Table) {
     for (name, value) in table.iter_mut() {
         let name = name.to_ascii_lowercase();
-        // The path of a file that contains a secret is not secret itself.
+        // The path to a secret file is not itself a secret.
         let is_secret = SECRET_NAMES.iter().any(|part| name.contains(part)) && !name.ends_with("_file");
         redact_value(value, is_secret);
     }

@@ -69,7 +69,7 @@ type File = (String, String);
 struct Replica {
     url: String,
     files: Vec<File>,
-    /// Files that could not be fetched, and the reasons.
+    /// Files that could not be fetched, each with its error.
     missing: Vec<(&'static str, String)>,
 }
 
@@ -140,7 +140,7 @@ async fn ask(client: &Client, url: &str) -> Replica {
             }
             Err(why) => {
                 replica.missing.push((name, why));
-                // Do not wait for further timeouts if the first request fails.
+                // If the first request fails, skip the rest rather than wait for each to time out.
                 if replica.files.is_empty() {
                     break;
                 }

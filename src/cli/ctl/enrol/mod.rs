@@ -2,7 +2,7 @@
 //! files are mosquitto's password file, access rules and configuration, the controllers' password, and a directory for each device with its
 //! key.
 //!
-//! Enrolment is not adoption: an enrolled device can connect to the brokers, and an adopted device is given work.
+//! Enrolment lets a device connect to the brokers. The device must also be adopted before it is given work.
 
 mod firmware;
 mod passwords;
@@ -25,7 +25,7 @@ use passwords::Passwords;
 const PASSWORDS: &str = "brigade.passwd";
 const RULES: &str = "brigade.acl";
 const CONFIGURATION: &str = "brigade.conf";
-/// File with the controllers' password, for `broker_user.password_file` in every node's configuration.
+/// Name of the controllers' password file. Each node refers to it in `broker_user.password_file`.
 const CONTROLLER: &str = "controller-password";
 /// MQTT user name of the controllers if `broker_user` is not configured.
 const CONTROLLER_USER: &str = "controller";
@@ -37,13 +37,13 @@ pub struct Enrol {
     /// Device ID, also used as the device's MQTT user name.
     #[arg(required_unless_present = "controller")]
     id: Option<DeviceId>,
-    /// Any node's configuration file (TOML), used for the kitchen name and brokers.
+    /// Configuration file (TOML) of any node; provides the kitchen name and brokers.
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
     /// Output directory (created if missing).
     #[arg(long, value_name = "DIR", default_value = "mosquitto")]
     dir: PathBuf,
-    /// Configuration directory of mosquitto on the broker hosts.
+    /// Path to mosquitto's configuration directory on the broker hosts.
     #[arg(long, value_name = "DIR", default_value = "/etc/mosquitto")]
     broker_dir: PathBuf,
     /// Kind of device.
@@ -55,10 +55,10 @@ pub struct Enrol {
     /// Comma-separated stages that the camera inspects.
     #[arg(long = "stage", value_name = "ID", value_delimiter = ',')]
     stages: Vec<Id>,
-    /// Zone that the device is in.
+    /// Zone where the device is located.
     #[arg(long, value_name = "ID")]
     zone: Option<Id>,
-    /// Create a new key, and invalidate the old key.
+    /// Generate a new key and invalidate the old one.
     #[arg(long)]
     rotate: bool,
     /// Enrol the controllers instead of a device.
@@ -185,7 +185,7 @@ fn authority(session: &Session, config: &Config) -> Result<Option<String>, Failu
     std::fs::read_to_string(path).map(Some).map_err(at(path))
 }
 
-/// Sets the controllers' password, and returns whether it is new. A password that this command did not create is kept unless `--rotate` is
+/// Sets the controllers' password and returns true if a new one was generated. An externally set password is preserved unless `--rotate` is
 /// given.
 fn set_controller_password(enrol: &Enrol, passwords: &mut Passwords, user: &str) -> Result<bool, Failure> {
     let (path, rotates) = (enrol.dir.join(CONTROLLER), enrol.controller && enrol.rotate);

@@ -32,7 +32,7 @@ impl Passwords {
         self.hash_of(user).is_some()
     }
 
-    /// Sets a user's key. Changes nothing if the user already has this key.
+    /// Sets a user's key. Does nothing if the key is unchanged.
     pub fn set(&mut self, user: &str, key: &str) {
         if self.hash_of(user).is_some_and(|hash| is_hash_of(hash, key)) {
             return;
@@ -46,7 +46,6 @@ impl Passwords {
         self.is_changed = true;
     }
 
-    /// Removes a user.
     pub fn remove(&mut self, user: &str) {
         let before = self.lines.len();
         self.lines.retain(|line| !is_of(line, user));

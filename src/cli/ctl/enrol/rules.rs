@@ -12,7 +12,7 @@ const CONFIGURATION: &str = include_str!("../../../../cluster/mosquitto.conf");
 const KITCHEN: &str = "main-street";
 const CONTROLLER: &str = "\nuser controller\n";
 const FOLDER: &str = "/etc/mosquitto/";
-/// First line of the configuration section that all kitchens share.
+/// Marks the start of the kitchen-independent part of the configuration.
 const COMMON: &str = "allow_anonymous false\n";
 
 /// Returns the access rules for a kitchen.
@@ -20,8 +20,8 @@ pub fn rules(kitchen: &str, controller: &str) -> String {
     RULES.replace(KITCHEN, kitchen).replace(CONTROLLER, &format!("\nuser {controller}\n"))
 }
 
-/// Returns the broker's configuration, with its files in `folder`. It has a listener for each port of the kitchen's brokers, with the
-/// node's certificates if the port uses TLS.
+/// Generates the broker configuration, with file paths under `folder`. Each broker port gets a listener, and TLS listeners use the node's
+/// certificates.
 pub fn configuration(config: &Config, folder: &Path) -> String {
     let common = CONFIGURATION.find(COMMON).map_or("", |at| &CONFIGURATION[at..]);
     let common = common.replace(FOLDER, &format!("{}/", folder.display()));

@@ -24,7 +24,7 @@ pub struct Checked {
     pub hash: String,
 }
 
-/// Verifies a file. The inner error describes the first error in the file, with its line number.
+/// Verifies a file. The inner error gives the first problem found and its line number.
 pub fn check(file: impl BufRead) -> io::Result<Result<Checked, String>> {
     let mut checked = Checked { records: 0, first: 0, last: 0, hash: GENESIS.to_owned() };
     let mut lines = file.lines();

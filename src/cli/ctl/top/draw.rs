@@ -65,7 +65,7 @@ fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
     );
     let [left, right] = Layout::horizontal([Constraint::Fill(3), Constraint::Fill(2)]).areas(lower);
     let mut orders = rows::orders(screen);
-    // Only the orders pane has space for the pizzas' states.
+    // Drop the pizza states column, which fits only in the full orders pane.
     orders.head.pop();
     orders.widths = vec![0, 11, 4, 7, 7];
     table(frame, left, screen, "orders", &orders, screen.scroll);

@@ -1,4 +1,4 @@
-//! The two lines above every pane: the kitchen's status, the node in charge, open work and throughput.
+//! Builds the two-line header, which shows the kitchen's status, the node in charge, open work and throughput.
 
 use ratatui::text::{Line, Span};
 use serde_json::Value;

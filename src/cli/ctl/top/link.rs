@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::super::client::Client;
 
-/// Timeout for each request. It is short, so that the view soon switches to another replica if one hangs.
+/// Request timeout. Kept short so that the view fails over quickly if a replica hangs.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// State of the kitchen, as returned by one replica's API.
@@ -48,8 +48,7 @@ impl<'a> Link<'a> {
         Self { client, urls: client.urls().to_vec(), at: 0, leader: None, failed: BTreeSet::new() }
     }
 
-    /// Reads from the first replica that responds and knows who the leader is. If there is none, returns the state from any replica that
-    /// responds. The error is a message for the user.
+    /// Reads from the first replica that reports a leader, falling back to any replica that responds. Errors are user-facing messages.
     pub async fn read(&mut self) -> Result<Seen, String> {
         let (mut leaderless, mut why) = (None, String::new());
         for _ in 0..self.urls.len() {
@@ -92,8 +91,8 @@ impl<'a> Link<'a> {
         serde_json::from_str(&text).map_err(|error| error.to_string())
     }
 
-    /// Selects the leader for the next read, because only the leader reports replication lag and brokers. Skips a leader that has failed to
-    /// respond, because it may be reachable only at another address.
+    /// Prefers the leader for the next read, because only the leader reports replication lag and brokers. Skips a leader that has already
+    /// failed to respond, since its advertised address may be unreachable from here.
     fn select_leader(&mut self, cluster: &Value) {
         let leader = cluster["leader"].as_u64();
         if leader != self.leader {

@@ -39,7 +39,7 @@ pub struct Top {
     /// Refresh interval in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 500, value_parser = clap::value_parser!(u64).range(100..=60_000))]
     every_ms: u64,
-    /// Print one screen of 80 × 24 characters and exit.
+    /// Print a single 80 × 24 snapshot and exit.
     ///
     /// This also works without a terminal.
     #[arg(long)]

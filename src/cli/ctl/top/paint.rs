@@ -1,4 +1,4 @@
-//! Text styles. Without colours, bold, dim and reversed text convey the same meanings.
+//! Text styles. When colours are disabled, bold, dim and reverse video are used instead.
 
 use ratatui::style::{Color, Modifier, Style};
 

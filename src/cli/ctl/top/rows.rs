@@ -58,8 +58,8 @@ pub fn orders(screen: &Screen) -> Table {
     }
 }
 
-/// Returns an order's age according to the clock of the replica that accepted it. On that clock, the current time is the promised time minus
-/// the remaining time.
+/// Returns an order's age without using the local clock. The current time on the accepting replica's clock is derived as `promised_at -
+/// promised_in_ms`.
 fn age_ms(order: &Value) -> Option<i64> {
     let at = |name: &str| i64::try_from(parse_rfc3339(order[name].as_str()?)?).ok();
     Some(at("promised_at")? - order["promised_in_ms"].as_i64()? - at("placed_at")?)

@@ -20,7 +20,7 @@ pub enum Pane {
     Incidents,
 }
 
-/// All panes, in the order of their keys.
+/// All panes, ordered by shortcut key.
 pub const PANES: [(Pane, &str); 5] = [
     (Pane::Kitchen, "kitchen"),
     (Pane::Orders, "orders"),

@@ -33,7 +33,7 @@ impl Terminal {
     /// Sets up the terminal. If the program panics, the terminal is restored before the message is printed.
     pub fn open() -> io::Result<(Self, mpsc::Receiver<Input>)> {
         let terminal = ratatui::try_init()?;
-        // If 16 inputs are waiting, further inputs are dropped. The screen is redrawn faster than a person types, so this is rare.
+        // Input is dropped once 16 events are queued. This is rare, because redrawing is faster than typing.
         let (inputs, received) = mpsc::channel(16);
         let ended = Arc::new(AtomicBool::new(false));
         let until = ended.clone();

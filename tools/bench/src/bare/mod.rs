@@ -1,5 +1,5 @@
-//! The bare log: openraft and RocksDB, set up as in a kitchen, behind a single HTTP route. The difference between the cost of an order and
-//! the cost of a write to the bare log is Brigade's own overhead.
+//! Benchmarks the bare log: openraft and RocksDB, configured as in a kitchen, behind a single HTTP route. Comparing a bare write with an
+//! order shows Brigade's own overhead.
 
 pub mod node;
 

@@ -64,7 +64,7 @@ pub async fn run(args: Args) -> Result<()> {
     Ok(())
 }
 
-/// Appends an entry that puts a zone without devices on hold. Only the first such entry changes the state.
+/// Appends an entry that puts an empty zone on hold. Every entry after the first is a no-op.
 async fn write(State(node): State<RaftNode>, body: String) -> StatusCode {
     let command = Command::HoldZone { zone: "bench".to_owned(), held: true, actor: body };
     match node.propose(command, None).await {

@@ -19,8 +19,8 @@ use brigade_protocol::{DeviceId, Op};
 
 /// Speed relative to real time. At this speed, there is nearly always a task to start.
 const SPEED: u64 = 200;
-/// Number of before-oven robots, and of after-oven robots. With this many devices, an instruction is needed every few milliseconds. With
-/// the demo's devices, the trials would mostly measure how long the kitchen waits for work.
+/// Number of robots on each side of the ovens. A line this large needs an instruction every few milliseconds. With the demo's line, the
+/// trials would mostly measure idle time.
 const ROBOTS: usize = 8;
 const OVENS: usize = 16;
 /// Target number of open orders.
@@ -34,7 +34,7 @@ pub(super) struct BusyKitchen {
     /// The line file, which restarted devices read again.
     _line: NamedTempFile,
     pub(super) broker_listener: BrokerListener,
-    /// Broker through which each device last sent a message.
+    /// Broker most recently used by each device.
     pub(super) at_broker: BTreeMap<DeviceId, usize>,
     /// Highest epoch of any instruction so far.
     pub(super) epoch: u64,
@@ -134,7 +134,7 @@ fn large_line() -> String {
         + &many("robot", "robot.after_oven", ROBOTS + 1, ROBOTS)
 }
 
-/// True for requests that a new leader sends to every device before it sends any instructions.
+/// True for state and facts queries, which a new leader sends to every device before any instructions.
 pub(super) fn is_query(op: &Op) -> bool {
     matches!(op, Op::StateGet | Op::FactsGet)
 }

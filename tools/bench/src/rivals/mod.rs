@@ -14,10 +14,10 @@ use tokio_util::sync::CancellationToken;
 use super::Spread;
 use super::load::Step;
 
-/// Payload of each write. It makes a request about as large as the log entry for an order.
+/// Payload of each write, sized so that a request roughly matches an order's log entry.
 const VALUE: [u8; 128] = [b'7'; 128];
 
-/// Divisor for the number of failover trials, because each trial takes seconds. It is also the minimum number of trials.
+/// Failover trials take seconds each, so the requested count is divided by this value. It is also the minimum count.
 const TRIALS_DIVISOR: u32 = 5;
 
 /// Results for all baseline systems.

@@ -98,14 +98,14 @@ fn start(dir: &Path, ports: &Ports, n: usize) -> Result<Child> {
     let path = |name: &str| own.join(name).to_string_lossy().into_owned();
     let environment = [
         ("HOME", dir.to_string_lossy().into_owned()),
-        // With this variable, the script replaces itself with the server. Killing the child then kills the server, not just a shell.
+        // This variable makes the script exec the server, so killing the child kills the server and not just a shell.
         ("RUNNING_UNDER_SYSTEMD", "true".to_owned()),
         ("ERL_EPMD_PORT", ports.mapper().to_string()),
         ("RABBITMQ_NODENAME", format!("n{n}@localhost")),
         ("RABBITMQ_DIST_PORT", ports.nodes(n).to_string()),
         ("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "-kernel inet_dist_use_interface {127,0,0,1}".to_owned()),
         ("RABBITMQ_CONFIG_FILE", path("rabbitmq.conf")),
-        // Ignore the RabbitMQ configuration of this machine.
+        // Ignore the system-wide RabbitMQ configuration.
         ("RABBITMQ_CONF_ENV_FILE", "/dev/null".to_owned()),
         ("RABBITMQ_ENABLED_PLUGINS_FILE", path("plugins")),
         ("RABBITMQ_MNESIA_BASE", path("mnesia")),

@@ -20,7 +20,7 @@ pub(super) struct Order {
     seen: usize,
 }
 
-/// Compares the responses to clients with the pizzas that devices packed.
+/// Cross-checks the responses that clients received against the pizzas that devices packed.
 pub(super) fn orders_end_once(history: &History) -> Result<(), Violation> {
     let orders = orders(history)?;
     let delivered = delivered(history)?;

@@ -1,5 +1,5 @@
-//! Invariant 4, and the kitchen's other invariants. Each replica checks its own state after every entry, as the kitchen's tests do, and
-//! records violations. This check can't be repeated here, because only the kitchen knows which exit was reserved.
+//! Invariant 4 and the kitchen's other invariants. Each replica checks its own state after every entry, as the kitchen's tests do, and
+//! records any violations. This module relies on those records, because only the kitchen knows which exit was reserved.
 
 use super::Violation;
 use crate::{History, ReplicaDeed};

@@ -43,7 +43,7 @@ impl Work {
                 runs.retain(|run| run.device != fact.device || run.att != att);
                 Ok(())
             }
-            // A device that has lost power has stopped.
+            // Losing power ends the device's running attempts.
             ("booted" | "unpowered", _) => {
                 self.runs.values_mut().for_each(|runs| runs.retain(|run| run.device != fact.device));
                 Ok(())

@@ -42,7 +42,7 @@ fn judge_order(order: &str, calls: &[Call<'_>]) -> Result<(), Violation> {
     Err(Violation::new(why, without_unneeded_reads.iter().flat_map(Call::lines)))
 }
 
-/// Removes reads that are not needed to show the contradiction. Writes must stay, because the responses to other calls can depend on them.
+/// Minimises a counterexample by removing unneeded reads. Writes are kept, because other responses may depend on them.
 fn without_unneeded_reads(mut calls: Vec<Call<'_>>) -> Vec<Call<'_>> {
     let mut at = 0;
     while at < calls.len() {

@@ -1,4 +1,4 @@
-//! One pure function for each invariant that can be checked in a history. A violation lists as few lines as possible.
+//! Invariant checks, each a pure function of the history. A violation cites as few lines as possible.
 
 mod acknowledged;
 mod custodian;

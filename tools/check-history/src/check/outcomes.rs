@@ -1,7 +1,7 @@
 //! Invariant 7: the backend receives each kitchen's outcomes in order and without gaps.
 //!
-//! Outcomes are delivered at least once: the kitchen repeats unacknowledged outcomes without changing them. The status of an order only
-//! moves forward, and an order ends only once.
+//! Delivery is at least once: the kitchen resends unacknowledged outcomes unchanged. An order's status only moves forward, and an order
+//! ends only once.
 
 use std::collections::BTreeMap;
 

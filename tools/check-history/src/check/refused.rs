@@ -1,5 +1,5 @@
-//! Invariant 5, second part: devices refuse instructions from a replaced controller. A device responds to each instruction before it does
-//! anything else. After an instruction with an outdated epoch, the next fact recorded by the device must therefore be the refusal.
+//! Invariant 5, second part: devices refuse instructions from a deposed controller. A device responds to each instruction before doing
+//! anything else, so the next fact after an instruction with a stale epoch must be the refusal.
 
 use std::collections::BTreeMap;
 

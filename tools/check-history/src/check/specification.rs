@@ -1,5 +1,5 @@
-//! Sequential specification of an order, modelled as a small state machine. Between calls, the kitchen can advance an order without the
-//! client noticing. So each state also represents all states that the kitchen can reach from it without a call.
+//! Sequential specification of an order, modelled as a small state machine. The kitchen can advance an order between calls, so each state
+//! also stands for every state reachable without a client call.
 
 use crate::{Answer, Ask};
 

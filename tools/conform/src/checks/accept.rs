@@ -9,7 +9,7 @@ use brigade_protocol::{
     Act, Action, After, CommandResult as Res, Condition, DeviceKind, Leaf, Millis, Op, Setting, TaskStart, TaskState,
 };
 
-/// Delay for tasks that must not become due during the run.
+/// A delay long enough that the task never becomes due during the run.
 pub(super) const LATER_MS: Millis = 600_000;
 
 impl Bench {

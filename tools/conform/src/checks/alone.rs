@@ -7,7 +7,7 @@ use super::accept::LATER_MS;
 use brigade_net::clock;
 use brigade_protocol::{ConnState, Lease, Millis, Op, TaskStart, TaskState};
 
-/// Minimum heartbeat interval for checks that time their steps in half intervals. It allows for delays on a busy machine.
+/// Minimum heartbeat interval for checks whose timing must be accurate to half an interval. It leaves slack for a busy machine.
 const STEP_MS: Millis = 600;
 
 impl Bench {

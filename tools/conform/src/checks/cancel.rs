@@ -6,7 +6,7 @@ use super::super::{Stop, expect, skip};
 use brigade_protocol::{Action, CancelClass, CommandResult, Op, TaskState};
 
 impl Bench {
-    /// Returns an action that can be tested on this device, and whose cancel class satisfies `is_so`.
+    /// Returns a testable action whose cancel class satisfies `is_so`.
     fn action_that(&self, is_so: impl Fn(CancelClass) -> bool) -> Option<Action> {
         let class = |action: &Action| self.facts().action(*action).is_some_and(|facts| is_so(facts.cancel));
         [self.action(), Action::Discard].into_iter().find(class)

@@ -1,4 +1,4 @@
-//! Checks the rules for all messages and for heartbeats, and the default values in instructions.
+//! Checks the general message rules, heartbeats, and default values in instructions.
 
 use std::time::Duration;
 

@@ -5,7 +5,7 @@ use super::super::work::LONG_MS;
 use super::super::{Stop, expect};
 use brigade_protocol::{Cmd, Epoch, InstructionId, LeaderState, Lease, Millis, Op, TaskStart, TaskState};
 
-/// Number of attempts to observe an immediate heartbeat. On a busy machine, it may be late.
+/// Maximum attempts to observe an immediate heartbeat, which a busy machine can delay.
 const TRIES: u32 = 3;
 /// Lease duration that outlasts any check.
 const FOREVER_MS: Millis = 60_000;
@@ -40,7 +40,7 @@ impl Bench {
         self.wait_for("the next heartbeat", limit_ms, |seen| (seen.seq() != before).then(|| seen.seq())).await
     }
 
-    /// Calls `say` right after a heartbeat, and checks that the next heartbeat follows long before the regular interval ends.
+    /// Calls `say` right after a heartbeat, and checks that the next heartbeat arrives well ahead of schedule.
     async fn expect_immediate_heartbeat(&mut self, why: &str, mut say: impl FnMut(&mut Self)) -> Result<(), Stop> {
         let within_ms = self.hb_ms() * 6 / 10;
         let mut asked = Ok(());
@@ -156,7 +156,7 @@ pub(super) async fn higher_epoch_invalidates_leases(bench: &mut Bench) -> Result
     let lease = Lease { l_ms: FOREVER_MS, ..bench.lease_of_latest(&[id]) };
     bench.answers.is_on = false;
     bench.lease(lease);
-    // Leases use QoS 0, and brokers may deliver other messages before them. Make sure that the lease arrives before the higher epoch.
+    // Leases use QoS 0, so other messages can overtake them. Make sure that the lease arrives before the higher epoch.
     bench.fresh_state().await?;
     bench.run_for(50).await?;
     let epoch = bench.next_epoch();

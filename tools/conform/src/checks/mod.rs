@@ -25,7 +25,6 @@ use super::bench::Bench;
 pub(super) struct Check {
     /// ID of the rule.
     pub(super) rule: &'static str,
-    /// Runs the check.
     pub(super) run: for<'a> fn(&'a mut Bench) -> LocalBoxFuture<'a, Result<(), Stop>>,
 }
 

@@ -5,7 +5,7 @@ use super::super::work::{LONG_MS, SHORT_MS};
 use super::super::{Stop, expect};
 use brigade_protocol::{CommandResult, Lane, Op, TaskStart};
 
-/// A lane number that no device has.
+/// A lane number that is out of range for every device.
 pub(super) const NO_LANE: Lane = 250;
 
 impl Bench {

@@ -10,12 +10,11 @@ use brigade_protocol::{
     Topic, ZoneOp,
 };
 
-/// Maximum number of attempts. If the device is connected when the messages are published, it receives them live instead of retained, and
-/// the attempt fails.
+/// Maximum number of attempts. An attempt fails if the device reconnects too early and receives the messages live instead of retained.
 const TRIES: u32 = 3;
 
 impl Bench {
-    /// Returns an attempt that the device does not know.
+    /// Returns an attempt that is unknown to the device.
     fn unknown_attempt(&mut self) -> Attempt {
         self.task(SHORT_MS).attempt
     }
@@ -183,7 +182,7 @@ pub(super) async fn outdated_hold_and_resume_are_ignored(bench: &mut Bench) -> R
     let (second, third) = (bench.next_idx(), bench.next_idx());
     let resume = bench.instruct(Op::Resume);
     bench.expect_result(resume, CommandResult::Done).await?;
-    // Send no leases, because a lease would also end a hold by `all/cmd`.
+    // Stop sending leases, because a lease would also clear a hold set through `all/cmd`.
     bench.answers.is_on = false;
     bench.send_all_cmd(ZoneOp::Hold, second, None);
     bench.fresh_state().await?;

@@ -1,5 +1,5 @@
-//! Tests devices that break one rule each. The report must list this rule as failed, and other rules only if the flaw necessarily breaks
-//! them, too.
+//! Tests devices that break one rule each. The report must flag that rule, and may flag others only if the same flaw necessarily breaks
+//! them.
 
 use std::sync::{Arc, Mutex};
 
@@ -31,7 +31,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     // A task that has ended runs again.
     (Flaw::RunsAttemptsTwice, DeviceKind::Camera, "R3.1", &["R6.1"]),
     (Flaw::RunsRejectedAttempts, DeviceKind::Camera, "R3.2", &[]),
-    // A device that forgets IDs immediately has also forgotten them after ten seconds.
+    // A device that forgets IDs immediately also fails the ten-second retention check.
     (Flaw::ForgetsAcknowledgedAttempts, DeviceKind::Camera, "R3.3", &["R7.2"]),
     (Flaw::ForgetsAfterFiveSeconds, DeviceKind::Camera, "R7.2", &[]),
     // Tasks start without a lease, so every rule about waiting tasks is broken, too.
@@ -47,7 +47,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::TakesAnyLease, DeviceKind::BeforeOven, "R4.1", &[]),
     (Flaw::CountsLeaseFromReceipt, DeviceKind::Camera, "R4.2", &[]),
     (Flaw::IgnoresBootOfLeases, DeviceKind::Camera, "R4.3", &[]),
-    // A delayed lease from a replaced controller is accepted, too.
+    // The device also accepts a delayed lease from a deposed controller.
     (Flaw::IgnoresEpochOfLeases, DeviceKind::Camera, "R4.4", &["R4.9"]),
     (Flaw::AcceptsOutdatedLeases, DeviceKind::Camera, "R4.5", &[]),
     (Flaw::KeepsOmittedInstructions, DeviceKind::Camera, "R4.6", &[]),
@@ -58,7 +58,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     // The delayed task uses another lane instead of waiting.
     (Flaw::AcceptsTwoTasksInOneLane, DeviceKind::Camera, "R5.4", &["R5.5", "R7.4"]),
     (Flaw::AcceptsUnknownInstructions, DeviceKind::Camera, "R5.11", &[]),
-    // Forgotten tasks can't be shown as ended, and they make room for new ones.
+    // Forgotten tasks are never reported as ended, and no longer count towards the task limit.
     (Flaw::ForgetsEndedTasks, DeviceKind::Camera, "R7.1", &["R3.1", "R4.10", "R7.3"]),
     (Flaw::StopsTasksWhenDisconnected, DeviceKind::Camera, "R8.1", &[]),
     (Flaw::NeverStartsOrphanedTasks, DeviceKind::Camera, "R8.2", &[]),
@@ -77,7 +77,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::ReusesBootId, DeviceKind::Camera, "R2.10", &[]),
     (Flaw::OmitsPizzaId, DeviceKind::Oven, "O1", &[]),
     (Flaw::OmitsPizzaId, DeviceKind::BeforeOven, "G1", &[]),
-    // A pizza that is already in the slot is mistaken for the pizza of the new task, so the task is not refused.
+    // The device mistakes a pizza already in the slot for the new task's pizza, so it accepts the task.
     (Flaw::TreatsOccupiedSlotAsLoaded, DeviceKind::Oven, "O3", &["R5.6"]),
     (Flaw::RemembersPizzaAfterReboot, DeviceKind::Oven, "O2", &[]),
     (Flaw::RemembersPizzaAfterReboot, DeviceKind::BeforeOven, "G2", &[]),
@@ -88,7 +88,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::RejectsUnusualIds, DeviceKind::Camera, "C5", &[]),
     (Flaw::IgnoresZoneCommands, DeviceKind::Camera, "T1", &["H2", "H4", "H5", "R2.1", "R2.8"]),
     (Flaw::IgnoresEpochOfDownMessages, DeviceKind::Camera, "R2.1", &[]),
-    // Repeated instructions have lower IDs than later ones.
+    // Resent instructions keep their old, lower IDs, so they are affected too.
     (Flaw::RequiresAscendingIds, DeviceKind::Camera, "R2.7", &["R2.6", "R2.8"]),
     (Flaw::RejectsDelayedTasks, DeviceKind::Camera, "R5.5", &["R7.4"]),
     (Flaw::IgnoresFactsRequestWhileHeld, DeviceKind::Camera, "R5.8", &[]),
@@ -96,11 +96,11 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::IgnoresHoldByLease, DeviceKind::Camera, "H3", &["T1", "H5"]),
     (Flaw::LeaseNeverEndsZoneHold, DeviceKind::Camera, "H4", &[]),
     (Flaw::ZoneResumeKeepsLeaseHold, DeviceKind::Camera, "H5", &[]),
-    // The device only pretends to be held. It still accepts tasks, and ignores the boot, epoch and order of holds.
+    // The device only pretends to be on hold. It still accepts tasks, and ignores the boot ID, epoch and ordering of holds.
     (Flaw::PretendsToBeHeld, DeviceKind::Camera, "H1", &["R2.3", "R2.4", "R2.8", "R5.2", "R5.7", "R8.3"]),
     (Flaw::HoldPausesWatchdog, DeviceKind::Camera, "R9.3", &[]),
     (Flaw::IgnoresCancellation, DeviceKind::BeforeOven, "R10.1", &[]),
-    // The check of R7.3 waits for eight cancelled tasks.
+    // The R7.3 check waits for eight cancelled tasks.
     (Flaw::ReportsCancelledAsExpired, DeviceKind::AfterOven, "R10.2", &["R7.3"]),
     (Flaw::IgnoresNewHeartbeatInterval, DeviceKind::Camera, "R5.10", &[]),
     (Flaw::ReportsUnsupportedAsInvalid, DeviceKind::Camera, "R5.1", &["R5.7"]),
@@ -128,7 +128,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::IgnoresHeatOff, DeviceKind::Oven, "R9.9", &[]),
 ];
 
-/// Starts a device with the given flaw, and returns functions for its manual steps.
+/// Starts a device with the given flaw, and returns callbacks for its manual steps.
 fn power_up(flaw: Flaw, kind: DeviceKind, kitchen: &str, broker: &str) -> Hands {
     let world = Arc::new(World::new(Record::in_memory()));
     let start = {
@@ -160,8 +160,7 @@ fn power_up(flaw: Flaw, kind: DeviceKind, kitchen: &str, broker: &str) -> Hands 
     }
 }
 
-/// Number of devices tested at the same time. With more devices, a busy machine would cause delays, and some checks fail if a device is
-/// late.
+/// Maximum number of devices tested in parallel. More would slow down a busy machine and fail timing-sensitive checks.
 const PARALLEL_MAX: usize = 27;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,4 +1,4 @@
-//! A device that breaks one rule. It uses the real session and a simulated machine. The flaw changes the messages between the session and
+//! A device that breaks one rule. It runs the real session on a simulated machine, and injects the flaw by altering messages to and from
 //! the broker.
 
 use std::collections::BTreeMap;
@@ -47,7 +47,7 @@ pub struct FlawedDevice {
     pub pretends_to_be_held: bool,
     pub beat_at: Millis,
     pub booted_full: bool,
-    /// Pizza that the device assumes to be in its slot.
+    /// Pizza that the device believes is in its slot.
     pub assumed_pizza: Option<Id>,
     pub max_ms: BTreeMap<Attempt, Millis>,
     pub running_since: BTreeMap<Attempt, Millis>,

@@ -37,7 +37,7 @@ fn start_device(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     line::start(line, CancellationToken::new()).unwrap()
 }
 
-/// Returns functions for the manual steps of a simulated device.
+/// Returns callbacks for the manual steps of a simulated device.
 fn hands(line: &Arc<LineHandle>) -> Hands {
     let id: DeviceId = "device1".parse().unwrap();
     let call = |deed: fn(&LineHandle, &DeviceId) -> Result<(), String>| {

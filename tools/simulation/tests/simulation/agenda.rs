@@ -93,7 +93,6 @@ impl Ord for Entry {
     }
 }
 
-/// Queue of future events.
 #[derive(Default)]
 pub struct Agenda {
     entries: BinaryHeap<Reverse<Entry>>,

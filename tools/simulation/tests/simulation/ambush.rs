@@ -1,7 +1,7 @@
-//! Faults that are triggered by a particular event.
+//! Ambushes: faults triggered by a specific event.
 //!
-//! A fault at a random time hits the few critical milliseconds only once in thousands of seeds. Therefore, each ambush targets an event
-//! that a proof relies on, and causes a fault the next time this event occurs.
+//! A randomly timed fault hits a critical window of a few milliseconds only once in thousands of seeds. An ambush instead waits for an
+//! event that a proof relies on, and injects the fault at that moment.
 
 use std::rc::Rc;
 

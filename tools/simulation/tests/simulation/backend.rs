@@ -1,7 +1,7 @@
 //! The main backend, with its database in memory. It uses the real decision code: `Standing::decide`, `Watch` and `choose_kitchen`.
 //!
-//! There is also a second kitchen, which never fails. If it starts an order, the simulated kitchen must never start the same order, either
-//! before or after that. `fleet` contains the connection to the simulated kitchen.
+//! A second kitchen, which never fails, competes for orders. No order may ever be started in both kitchens. See `fleet` for the link to
+//! the simulated kitchen.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
 //! Brokers and the network. Messages can be lost, duplicated, delayed and reordered. Brokers can crash and lose their retained messages.
 //!
-//! A message travels in two steps: to the broker, and from there to each subscriber that is connected when the broker forwards it.
+//! A message takes two hops: to the broker, then to each subscriber that is connected at that time.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -42,11 +42,11 @@ pub struct Broker {
 /// Current fault injection settings for the network.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NetworkFaults {
-    /// Lost messages per ten thousand.
+    /// Message loss rate, per 10,000.
     pub lost: u64,
-    /// Duplicated messages per ten thousand.
+    /// Message duplication rate, per 10,000.
     pub doubled: u64,
-    /// Delayed messages per ten thousand.
+    /// Rate of delayed messages, per 10,000.
     pub delayed: u64,
     /// Maximum delay, in milliseconds.
     pub delay_ms_max: Millis,

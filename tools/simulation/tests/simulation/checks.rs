@@ -1,4 +1,4 @@
-//! Checks for events that must never happen. They rely on physical facts and on messages to devices, not on the kitchen's own state.
+//! Safety checks. They rely on physical facts and on messages to devices, not on the kitchen's own state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -13,7 +13,7 @@ use brigade_protocol::{Attempt, Cmd, Leader, Leaf, Lease, Message, Op, TaskStart
 use crate::proofs::Proofs;
 use crate::run::Simulation;
 
-/// Messages that a device has received, as recorded outside the device.
+/// Independent record of the messages that a device has received.
 #[derive(Default)]
 struct Heard {
     epoch: Epoch,
@@ -50,7 +50,7 @@ pub struct Checks {
     pub burnt: u32,
 }
 
-/// Returns a digest of all effects of an entry, and of the row that every entry changes.
+/// Returns a digest of an entry's effects. It includes `first`, the row that changes with every entry.
 pub fn digest(applied: &Applied, first: &Row) -> u64 {
     let mut hasher = DefaultHasher::new();
     for row in [first].into_iter().chain(&applied.rows).chain(&applied.archive) {

@@ -8,7 +8,7 @@ use crate::run::Simulation;
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     pub offset_ms: Millis,
-    /// Speed in millionths of true time: 1,000,000 is exact. The error is at most 1%, as all time-based proofs assume.
+    /// Clock rate in parts per million, where 1,000,000 is exact. Drift is at most 1%, as all time-based proofs assume.
     pub speed_ppm: u64,
 }
 

@@ -8,7 +8,7 @@ use crate::run::Simulation;
 
 const DEADLINE_PAUSE_MS: Millis = 100;
 
-/// Maximum number of entries for the same deadline. If the deadline is still due after that, the run fails.
+/// Maximum entries proposed for one deadline. The run fails if these entries don't clear the deadline.
 const DEADLINE_REPEATS_MAX: u32 = 50;
 
 impl Simulation {

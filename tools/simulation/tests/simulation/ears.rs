@@ -67,8 +67,7 @@ impl Simulation {
         }
     }
 
-    /// Checks an assumption behind all time-based proofs: a replaced node grants no more leases once the maximum election timeout has
-    /// passed.
+    /// Checks an assumption behind all time-based proofs: a deposed leader stops granting leases within the maximum election timeout.
     fn check_margin(&mut self, node: usize) {
         let Some((other, at)) = self.raft.last_in_charge.filter(|(other, _)| *other != node) else { return };
         let late_ms = self.now - at;

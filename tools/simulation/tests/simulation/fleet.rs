@@ -154,7 +154,7 @@ impl Simulation {
         self.backend.decide(id, &Input::News(there(), number, Progress::Ready));
     }
 
-    /// Checks that no order started in the other kitchen was also started in this one, even if that was never reported.
+    /// Checks that no order was started in both kitchens, including starts that were never reported.
     pub fn check_backend(&mut self) {
         let Some(node) = self.in_charge() else { return };
         let (kitchen, archive) = (&self.nodes[node].kitchen, &self.nodes[node].archive);

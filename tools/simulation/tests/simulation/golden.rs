@@ -10,7 +10,7 @@ use flate2::write::GzEncoder;
 
 use crate::run::log_of;
 
-/// Number of logs to write. Together, they contain failures of all kinds.
+/// Number of logs to write, enough to cover every kind of failure.
 const RUNS: usize = 5;
 
 /// True if the run ends with the newest rules version.

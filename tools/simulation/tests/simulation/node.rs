@@ -13,7 +13,7 @@ use crate::raft::QUORUM_LEASE_MS;
 use crate::run::Simulation;
 use crate::tenure::Tenure;
 
-/// Number of entries between two checks of the expensive invariants, which rebuild the kitchen from its rows.
+/// Interval between expensive invariant checks, in log entries. These checks rebuild the kitchen from its rows.
 const EXPENSIVE_CHECK_INTERVAL: u64 = 97;
 
 pub struct Node {
@@ -42,7 +42,7 @@ pub struct Node {
     pub tenure: Option<Tenure>,
     pub is_trying: bool,
     pub deadline_token: u64,
-    /// Injected stall between deciding to send a message and sending it. It delays the next messages.
+    /// Injected stall for the next outgoing messages, applied after the node has decided to send them.
     pub stall_ms: Millis,
 }
 
@@ -230,21 +230,21 @@ impl Simulation {
         }
     }
 
-    /// Saves the state that a later power cut would leave on the disk.
+    /// Simulates a disk flush. A later power cut rolls back to this state.
     pub fn save(&mut self, node: usize) {
         let it = &mut self.nodes[node];
         it.saved = (it.kitchen.clone(), it.archive.clone(), it.applied);
     }
 }
 
-/// Creates the clock of a replica that receives the leader's time.
+/// Creates a replica clock that follows the leader's time.
 fn clock_at_start(at: Millis, mono: Millis) -> ReplicatedClock {
     let mut clock = ReplicatedClock::at_start(at, mono);
     clock.leader_sends_its_time();
     clock
 }
 
-/// True if a node in charge measured the entry's time, as in `raft::state_machine`.
+/// True if the entry was timestamped by a node in charge, as in `raft::state_machine`.
 fn measures_time(entry: &Entry) -> bool {
     entry.epoch.is_some() || matches!(entry.command, Command::TakeCharge { .. })
 }

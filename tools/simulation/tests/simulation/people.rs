@@ -1,4 +1,4 @@
-//! Simulated people: a client who places orders and retries, a cook who resolves incidents from the physical state, and an operator.
+//! Simulates people: a client who places and retries orders, a cook who inspects the kitchen to resolve incidents, and an operator.
 
 use brigade_device_sim::sim::Place;
 use brigade_history::DeviceFact;
@@ -43,7 +43,7 @@ impl Simulation {
         self.place(self.orders.len() - 1);
     }
 
-    /// Sends an order to a replica that believes it is the leader. A replica that is cut off may be wrong about this.
+    /// Sends an order to a replica that believes it is the leader, which may be a stale leader in a partition.
     pub fn place(&mut self, order: usize) {
         let command = Command::PlaceOrder(self.orders[order].new.clone());
         match self.any_leader() {

@@ -1,8 +1,8 @@
-//! Consensus between the replicas, as seen by the code above Raft: one log, one leader per term, and commits by a majority.
+//! Models Raft as the application sees it: one log, one leader per term, and majority commits.
 //!
-//! The model has these properties of Raft: A commit needs a majority. A disconnected leader still believes that it is the leader. The next
-//! leader commits a prefix of the previous leader's uncommitted proposals, and the others are lost. An error never proves that an entry
-//! was not applied. Votes, disks and networks are tested with real replicas in crates/replica/tests/storage, tests/chaos and tests/power.
+//! As in Raft, a commit needs a majority, and a disconnected leader still believes that it is the leader. The next leader commits a prefix
+//! of the previous leader's uncommitted proposals, and the rest are lost. An error never proves that an entry was not applied. Votes,
+//! disks and networks are tested with real replicas in crates/replica/tests/storage, tests/chaos and tests/power.
 
 use std::collections::VecDeque;
 
@@ -65,14 +65,14 @@ pub struct Raft {
     waiting: std::collections::BTreeMap<u64, (usize, u32, Purpose)>,
     proposals: u64,
     committed_at: Millis,
-    /// End of a period with slow disks, during which commits take longer.
+    /// Time at which the injected disk slowdown ends. Commits take longer until then.
     pub slow_until: Millis,
     silent_since: Option<Millis>,
     patience_ms: Millis,
 }
 
 impl Raft {
-    /// True if the given process of the node made the proposal and is still waiting for the reply.
+    /// True if the given node process made the proposal and is still waiting for the reply.
     pub fn is_waited_for(&self, proposal: u64, node: usize, process: u32) -> bool {
         self.waiting.get(&proposal).is_some_and(|(proposer, its, _)| (*proposer, *its) == (node, process))
     }
@@ -202,7 +202,7 @@ impl Simulation {
         self.agenda.at(self.raft.committed_at, Event::Commit { proposal: id });
     }
 
-    /// Commits all proposals up to this one, in their original order, if the leader that made them still leads a majority.
+    /// Commits all proposals up to `id` in order, provided that the proposer is still the leader and has a quorum.
     pub fn commit(&mut self, id: u64) {
         let Some(first) = self.raft.pending.front() else { return };
         if first.id > id {

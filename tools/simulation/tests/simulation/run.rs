@@ -31,7 +31,7 @@ const STORM_MS: Millis = 16 * 60_000;
 /// Maximum time for all work to finish after the faults have been repaired.
 const CALM_MS: Millis = 40 * 60_000;
 
-/// Interval between simulated disk flushes, each on one random replica. A power cut rolls back to the last flush.
+/// Interval between simulated disk flushes. Each flush affects one random replica. A power cut rolls back to the last flush.
 const SAVE_MS: Millis = 30_000;
 
 pub struct Simulation {
@@ -52,7 +52,7 @@ pub struct Simulation {
     pub speed: u64,
     pub fault_plan: FaultPlan,
     pub ambush: Option<Ambush>,
-    /// The device that was unplugged because another device had the same ID. It is never powered up again.
+    /// Device unplugged to resolve an ID conflict, if any. It is never powered up again.
     pub unplugged: Option<usize>,
     pub is_healed: bool,
     pub links: u64,

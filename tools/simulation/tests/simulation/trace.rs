@@ -2,7 +2,6 @@
 
 use brigade_kitchen::Millis;
 
-/// Lines of a trace.
 #[derive(Default)]
 pub struct Trace {
     pub is_on: bool,

@@ -10,8 +10,7 @@ use crate::agenda::Event;
 use crate::bus::{Packet, Sender};
 use crate::run::Simulation;
 
-/// For this long after a heartbeat, a device's instructions use the link that the heartbeat arrived on, as in
-/// `leader::serve::link_of`.
+/// How long instructions keep using the link of the device's last heartbeat, as in `leader::serve::link_of`.
 const LINK_MS: Millis = 3_000;
 
 impl Simulation {
@@ -22,7 +21,7 @@ impl Simulation {
         self.publish(node, None, Packet::of(Topic::Leader, &said));
     }
 
-    /// Publishes on the given link. If there is none, or if it is down, publishes on all links.
+    /// Publishes on the given link. Falls back to all links if none is given or the link is down.
     pub fn publish(&mut self, node: usize, link: Option<usize>, packet: Rc<Packet>) -> bool {
         let known = link.filter(|l| self.nodes[node].subscribed_at[*l].is_some());
         let links: Vec<usize> = match known {

@@ -1,5 +1,5 @@
-//! Creates the first admin token of a new kitchen, because the API rejects requests without a token. The leader generates the token, writes it to a
-//! file that only the process's user can read, and then proposes its hash.
+//! Bootstraps a new kitchen's first admin token, without which the API would be unusable. The leader generates the token, writes it to a file with
+//! owner-only permissions, and then proposes its hash.
 //!
 //! The file is written before the hash is proposed, so that no valid token is ever lost. If the leader crashes before it proposes the hash, the token
 //! in the file is invalid, and the next leader generates another one. The kitchen accepts only one first token, no matter which node proposes it.

@@ -85,8 +85,8 @@ impl<K: Ord> Limiter<K> {
     }
 }
 
-/// Key that identifies callers by address: an IPv4 address, or an IPv6 /64 network, because one user usually controls a whole /64. None if
-/// the connection has no address.
+/// Rate limit key for a client: its IPv4 address or its IPv6 /64 prefix, because one user usually controls a whole /64. None if the peer
+/// address is unknown.
 pub type Address = Option<IpAddr>;
 
 /// Returns the key for an address.

@@ -35,7 +35,7 @@ pub use routes::{OPEN, RULES, Rule, Who, who};
 pub use token::{draw, hash};
 pub use uses::RecordedUses;
 
-/// Name of the caller with the token from `access.admin_token_file`.
+/// Name given to callers that authenticate with the token in `access.admin_token_file`.
 pub const CONFIGURED_ADMIN: &str = "admin";
 
 /// The caller of a request.
@@ -144,7 +144,7 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     let caller = api.identify(request.headers()).ok_or_else(|| api.unknown(peer(request)))?;
     api.limit(&caller)?;
     api.note_use(&caller, request.headers());
-    // An unknown path only returns an error, so any authenticated caller may request it.
+    // Unknown paths need no role check, because they only return an error.
     let allowed = path.is_none_or(|path| caller.role().is_some_and(|role| who(request.method(), path).has(role)));
     if allowed { Ok(caller) } else { Err(forbidden(request, &caller)) }
 }

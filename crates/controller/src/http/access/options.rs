@@ -23,7 +23,8 @@ pub struct Options {
     pub mode: Mode,
     /// Hash of the admin token from the configuration, if there is one.
     pub admin: Option<TokenHash>,
-    /// Directory to write the first admin token to: the node's data directory. If None, this node does not create the token.
+    /// Directory where the first admin token is written (the node's data directory). If None, this node does not create the
+    /// token.
     pub first_token_dir: Option<PathBuf>,
     /// Maximum sustained requests per second for each token.
     pub requests_per_s: u64,

@@ -6,7 +6,7 @@ use brigade_net::secret;
 /// Prefix of all tokens. It helps secret scanners to recognize them.
 const PREFIX: &str = "brigade_";
 
-/// Generates a token from 256 bits of the system's random number generator. The token is shown only once.
+/// Generates a 256-bit token with the system's random number generator. The token is shown only once.
 pub fn draw() -> String {
     secret::draw(PREFIX)
 }

@@ -14,7 +14,8 @@ use brigade_net::clock::wall_ms;
 use super::super::Api;
 use super::Caller;
 
-/// Hour of each token's last use, as recorded by this replica, including updates in flight. Revoked tokens are removed, so the map stays small.
+/// Tracks the last-used hour that this replica has recorded for each token, including updates in flight. Revoked tokens are removed, so the map
+/// stays small.
 #[derive(Default)]
 pub struct RecordedUses(Mutex<BTreeMap<TokenId, u64>>);
 

@@ -68,7 +68,7 @@ enum Format {
 /// A page of food-safety records.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct FoodPage {
-    /// Records on this page. Each contains its non-empty columns by name, and `line`, the exact text that the hash chain covers.
+    /// Records on this page. Each has one field per non-empty column, plus `line`, the exact text covered by the hash chain.
     #[schema(value_type = Vec<std::collections::BTreeMap<String, String>>)]
     items: Vec<Map<String, Value>>,
     /// Value of `cursor` for the next page. Null on the last page.
@@ -88,7 +88,7 @@ pub struct ChainView {
     head: String,
 }
 
-/// The requested range of record numbers: above `after`, up to and including `last`.
+/// Requested range of record numbers, from `after` (exclusive) to `last` (inclusive).
 #[derive(Clone, Copy, Debug)]
 struct Range {
     after: u64,

@@ -16,7 +16,7 @@ pub struct ClusterView {
     pub kitchen: String,
     /// Software version of the replica that served the request.
     pub version: String,
-    /// Version of the replicated rules that all replicas use. It increases as soon as the software of all members supports a newer version.
+    /// Rules version in use across the cluster. It is raised as soon as all members support a newer one.
     pub rules: u32,
     /// Node ID of the replica that served the request.
     pub seen_by: u64,
@@ -65,13 +65,13 @@ pub struct MemberView {
     /// Role in the Raft cluster, according to the replica that served the request.
     #[schema(value_type = RoleWord)]
     pub role: String,
-    /// Why the node can't be in charge of the devices. A `witness` only votes and stores the log. A node in `maintenance` can be in charge again when
-    /// maintenance ends. Null if it can be in charge.
+    /// Why the node can't take charge of the devices, or null if it can. A `witness` only votes and stores the log. A node in `maintenance` becomes
+    /// eligible again when maintenance ends.
     #[schema(value_type = Option<SidelineWord>)]
     pub sideline: Option<String>,
     /// Address of the node's API: `host:port`. Null if unknown.
     pub api: Option<String>,
-    /// Address for other replicas: `host:port`.
+    /// Peer address, used by other replicas: `host:port`.
     pub peer: String,
     /// Newest version of the replicated rules that the node supports. Null if unknown.
     pub rules: Option<u32>,
@@ -99,7 +99,8 @@ pub struct LogView {
 pub struct TenureView {
     /// Whether this replica is in charge and sends instructions to the devices.
     pub in_charge: bool,
-    /// Epoch of the current tenure. Null if the replica is not in charge.
+    /// Epoch of the replica's current or most recent tenure. Null if the replica has not taken charge since its process
+    /// started.
     pub epoch: Option<u64>,
     /// Number of times that the replica has taken charge.
     pub tenures: u64,

@@ -92,7 +92,7 @@ pub struct LaneView {
     pub content: Option<String>,
     /// IDs of the attempts that may still be using this lane.
     pub attempts: Vec<String>,
-    /// ID of the incident raised to have the lane cleared, if any.
+    /// ID of the incident that asks an operator to clear the lane, if any.
     pub incident: Option<u64>,
 }
 

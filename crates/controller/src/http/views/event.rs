@@ -74,7 +74,7 @@ pub struct EventView {
     /// ID of the pizza that replaces a discarded one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub remade_as: Option<String>,
-    /// A number that depends on the event: pizzas in an order, failures of a device, or the version of a recipe or of the replicated rules.
+    /// Event-specific value: an order's pizza count, a device's failure count, a recipe version or a rules version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count: Option<u32>,
 }

@@ -23,7 +23,7 @@ pub struct HistoryView {
     /// When the order was closed. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_after_ms: Option<i64>,
-    /// All pizzas of the order, discarded pizzas first.
+    /// All pizzas in the order, with discarded ones listed first.
     pub pizzas: Vec<PizzaHistory>,
 }
 

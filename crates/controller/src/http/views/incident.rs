@@ -53,7 +53,7 @@ pub struct IncidentView {
 /// The resolution of an incident.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AnswerView {
-    /// The decision, or the reason why none is needed any more.
+    /// The decision, or why a decision is no longer needed.
     pub decision: String,
     /// Name of the person who made the decision. Empty if the kitchen closed the incident itself.
     pub actor: String,

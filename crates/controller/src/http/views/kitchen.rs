@@ -47,7 +47,7 @@ pub struct KitchenView {
     pub open_incidents: usize,
     /// Number of instructions that devices have not reported on yet.
     pub instructions_open: usize,
-    /// Number of outcomes that the main backend has not acknowledged yet.
+    /// Number of outcomes awaiting acknowledgement by the main backend.
     pub feed_waiting: usize,
     /// State of the connection to the main backend. Null if the kitchen has never been connected to a backend.
     pub backend: Option<BackendView>,
@@ -64,7 +64,7 @@ pub struct BackendView {
     pub configuration: u64,
     /// Why part of the backend's configuration was refused. Null if all of it was accepted.
     pub configuration_refused: Option<String>,
-    /// Number of status changes and escalations that were dropped because too many were waiting for the backend. If it increases, check the
+    /// Number of status changes and escalations dropped because the queue to the backend was full. If this number grows, check the
     /// connection.
     pub outcomes_dropped: u64,
 }
@@ -105,7 +105,7 @@ pub struct InChargeView {
 /// Lower bound on the time to make all queued pizzas.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct LimitView {
-    /// Number of queued pizzas. These pizzas have not been started.
+    /// Number of queued pizzas (not yet started).
     pub queued_pizzas: usize,
     /// Minimum time to make the queued pizzas, in milliseconds. No schedule can be faster.
     #[schema(value_type = u64)]
@@ -128,7 +128,7 @@ pub struct RateView {
     /// Stage that limits the maximum rate.
     #[schema(value_type = BottleneckWord)]
     pub bottleneck: &'static str,
-    /// Gain in the maximum rate from adding one device or oven slot to the bottleneck stage, in percent.
+    /// Percentage by which the maximum rate would rise if the bottleneck stage had one more device or oven slot.
     pub one_more_gives_percent: f64,
 }
 
@@ -235,7 +235,7 @@ pub struct StatisticsView {
     pub orders_open: usize,
     /// Number of closed orders, by result.
     pub orders_ended: EndedView,
-    /// Number of ready orders, by whether they were on time.
+    /// Number of orders completed on time and late.
     pub promises: PromisesView,
     /// Number of pizzas packed.
     pub pizzas_packed: u64,
@@ -255,7 +255,7 @@ pub struct StatisticsView {
     pub feed_outcomes: u64,
 }
 
-/// Number of ready orders, by whether they were on time.
+/// Number of orders completed on time and late.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct PromisesView {
     /// Orders that were ready by the promised time.

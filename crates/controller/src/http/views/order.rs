@@ -18,7 +18,7 @@ pub struct OrderView {
     pub id: String,
     /// Order number: the log index of the entry that accepted the order. Later orders have higher numbers.
     pub number: u64,
-    /// Status of the order. Clients that need to distinguish only four values can use `classic_status`.
+    /// Status of the order. See `classic_status` for a simplified version with four values.
     #[schema(value_type = OrderStatusWord)]
     pub status: &'static str,
     /// Simplified status: `completed` means READY or COLLECTED, and `failed` means CANCELLED, FAILED or RETURNED.
@@ -44,7 +44,7 @@ pub struct OrderView {
     /// Time from placing the order to closing it, in milliseconds. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub took_ms: Option<i64>,
-    /// How long after the promised time the order was closed, in milliseconds. Negative if the order was early. Missing while the order is open.
+    /// How late the order was when it was closed, in milliseconds. Negative if it was early. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub late_ms: Option<i64>,
     /// Why the order was cancelled, failed or returned.
@@ -113,8 +113,8 @@ impl OrderView {
     }
 }
 
-/// Returns the wall-clock time when the order was closed, computed from the time when it was placed and the elapsed kitchen time. If the wall clock
-/// were read instead, an order could appear to have been closed before it was placed, because the clock may have been set back.
+/// Returns the order's wall-clock closing time, computed as its placement time plus the elapsed kitchen time. The wall clock can be set back, so
+/// reading it directly could make an order appear to close before it was placed.
 fn ended_at(order: &Order) -> Option<String> {
     order.ended_at.map(|at| wall_of(at, order.placed_at, order.placed_wall))
 }

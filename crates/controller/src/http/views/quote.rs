@@ -27,7 +27,7 @@ pub struct QuoteView {
     /// Lead time that the kitchen would promise for the order, in milliseconds.
     #[schema(value_type = u64)]
     pub promise_ms: Millis,
-    /// Whether the order would be ready by the promised time with a probability of 95%.
+    /// Whether the order has at least a 95% chance of being ready by the promised time.
     pub in_time: bool,
 }
 

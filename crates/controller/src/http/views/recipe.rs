@@ -247,13 +247,15 @@ settings! {
     /// Number of slots (1 to 16) on each shelf where after-oven robots can put down pizzas. At most 8 shelves.
     #[schema(schema_with = shelves)]
     shelves: BTreeMap<DeviceId, u8>,
-    /// A pizza may be started before a more urgent one of the same priority if their promised times differ by at most this many milliseconds.
+    /// Reordering window, in milliseconds. A pizza may overtake a more urgent one of the same priority if their promised times are within
+    /// this window.
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     overtake_ms: Millis,
     /// Default promised lead time for an order, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     promise_ms: Millis,
-    /// Maximum expected delay after the promised time, in milliseconds. Orders that would be later than that are refused.
+    /// Maximum acceptable lateness, in milliseconds. New orders are refused if they are expected to miss their promised
+    /// time by more than this.
     #[schema(value_type = u64, minimum = 1, maximum = 2_592_000_000_u64)]
     admit_late_ms: Millis,
     /// Maximum number of pizzas in one order.
@@ -262,7 +264,7 @@ settings! {
     /// Maximum number of open pizzas in the kitchen.
     #[schema(minimum = 1, maximum = 1_000_000)]
     open_pizzas_max: u32,
-    /// Maximum number of tries at making an item before an operator must decide whether to continue.
+    /// Maximum number of times an item is remade before an operator must decide whether to continue.
     #[schema(minimum = 1, maximum = 1_000)]
     remakes_max: u16,
 }

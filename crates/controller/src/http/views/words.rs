@@ -107,7 +107,7 @@ mod tests {
         Action, Condition, DeviceKind, Event, Life, Mode, OrderStatus, PizzaState, Source, Spoiled, Verdict,
     };
 
-    /// Returns the values that the kitchen's enum accepts, as listed in the error message for an invalid value.
+    /// Lists the variants of a kitchen enum by parsing the error message for an invalid value.
     fn values_of_enum<T: DeserializeOwned>(nonsense: Value) -> Vec<String> {
         let refused = serde_json::from_value::<T>(nonsense).err().expect("the value is invalid").to_string();
         refused.split('`').skip(3).step_by(2).map(ToOwned::to_owned).collect()

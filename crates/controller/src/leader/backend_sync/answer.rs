@@ -19,7 +19,7 @@ use brigade_replica::RaftNode;
 /// Commands to propose.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Plan {
-    /// Recipe and settings updates, as pairs of a name and either a command or a parse error.
+    /// Recipe and settings updates. Each name is paired with its command, or with a parse error.
     pub configuration: Vec<(String, Result<Command, String>)>,
     /// Everything else in the response, such as the lease and acknowledgements. None if nothing has changed.
     pub follow: Option<BackendAnswer>,
@@ -33,7 +33,7 @@ pub enum Error {
     /// The response's `as_of` timestamp is in the future.
     #[error("it belongs to a request from {as_of} ms, but the kitchen's time is only {now} ms")]
     FromTheFuture {
-        /// Time of the request, according to the response.
+        /// Request timestamp echoed in the response.
         as_of: Millis,
         /// The kitchen's time.
         now: Millis,
@@ -53,7 +53,7 @@ pub enum Error {
     Log(#[from] brigade_replica::ProposeError),
 }
 
-/// Restrictions on changes made by the main backend.
+/// Limits on what the main backend may change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ChangeLimits {
     /// Safety margin at the end of the assignment lease, in milliseconds. During this time, the kitchen starts no
@@ -108,12 +108,11 @@ pub async fn follow_answer(
     Ok(())
 }
 
-/// Maximum number of configuration changes between two exchanges. If the kitchen accepted a version that is too high,
-/// it would ignore all later configurations.
+/// Maximum jump in the configuration version between two exchanges. Accepting an excessively high version would make
+/// the kitchen ignore all later configurations.
 const VERSIONS_MAX: u64 = 10_000;
 
-/// Rejects a response that acknowledges something that the kitchen never sent, or whose configuration version is
-/// impossibly high.
+/// Rejects a response if it acknowledges data that was never sent, or if its configuration version is impossibly high.
 fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
     let meta = kitchen.meta();
     let followed = meta.backend.configuration.version;
@@ -134,8 +133,8 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let is_here = |order: &Id, assignment: u64| {
         order_id(order).and_then(|id| kitchen.order(&id)).is_some_and(|o| o.is_assigned(assignment))
     };
-    // Returns true if the backend has not yet acknowledged the latest update for this assignment. Until it has, it may
-    // still assign an order that this kitchen has already closed or returned.
+    // Checks whether an update for this assignment is still unacknowledged. If so, the backend may resend an order that
+    // this kitchen has already closed or returned.
     let has_pending_news = |order: &Id, number: u64| {
         let same = |news: &News| match news {
             News::Order { order: id, assignment, .. } => id.as_str() == order.as_str() && *assignment == number,

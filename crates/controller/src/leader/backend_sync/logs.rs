@@ -28,8 +28,8 @@ impl Logs {
     }
 }
 
-/// Returns the next lines that the backend has not acknowledged. Lines that are no longer in the ring buffer of events,
-/// which covers several hours, are skipped.
+/// Returns the next unacknowledged lines. Skips lines already evicted from the event ring buffer, which covers several
+/// hours.
 pub async fn lines(node: &RaftNode) -> Vec<LogLine> {
     let (after, node) = (node.with_kitchen(|k| k.meta().backend.logged), node.clone());
     let read = move || match node.events_after(after, EXCHANGE_ITEMS_MAX) {

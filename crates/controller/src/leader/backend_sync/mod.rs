@@ -49,7 +49,7 @@ pub struct Options {
     pub dialer: Dialer,
     /// Long-poll timeout when requesting orders from the backend, in milliseconds.
     pub wait_ms: Millis,
-    /// Restrictions on changes made by the backend.
+    /// Limits on what the backend may change.
     pub change_limits: ChangeLimits,
 }
 
@@ -64,8 +64,7 @@ impl std::fmt::Debug for Options {
 const RETRY_MS_MIN: Millis = 100;
 const RETRY_MS_MAX: Millis = 5_000;
 
-/// Reporting intervals: at most one report per `REPORT_CHANGED`, and one per `REPORT_UNCHANGED` if the state is
-/// unchanged.
+/// Minimum interval between reports. If the state is unchanged, `REPORT_UNCHANGED` applies instead.
 const REPORT_CHANGED: Duration = Duration::from_secs(1);
 const REPORT_UNCHANGED: Duration = Duration::from_secs(30);
 

@@ -16,7 +16,7 @@ use brigade_protocol::{Id, Millis};
 pub enum RequestContent {
     /// The orders that the kitchen holds.
     Held,
-    /// The orders that the kitchen holds, and the outcomes that the backend has not acknowledged.
+    /// The orders that the kitchen holds, plus any unacknowledged outcomes.
     Outcomes,
 }
 

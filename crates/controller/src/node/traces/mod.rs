@@ -58,7 +58,7 @@ impl Options {
     }
 }
 
-/// Sends the traces of orders that are closed while this replica is the leader, until `stop` is cancelled.
+/// Exports a trace for each order that closes while this replica is the leader. Runs until `stop` is cancelled.
 pub async fn follow(node: RaftNode, kitchen: String, options: Options, stop: CancellationToken) {
     let dialer = options.dialer().unwrap_or_default();
     let http = dialer.http().timeout(LIMIT).build().expect("the options of the HTTP client are valid");

@@ -27,8 +27,7 @@ fn span(span: &Span) -> Value {
         "spanId": span.id,
         "parentSpanId": span.parent,
         "name": span.name,
-        // INTERNAL (1) for the work of the controllers. CONSUMER (5) for the work of the devices, because a message
-        // starts it.
+        // Controller spans are INTERNAL (1). Device spans are CONSUMER (5), because a message triggers the work.
         "kind": if span.scope == Scope::Kitchen { 1 } else { 5 },
         "startTimeUnixNano": nanos(span.start_ms),
         "endTimeUnixNano": nanos(span.end_ms.max(span.start_ms)),

@@ -34,7 +34,7 @@ pub struct Span {
     /// True if the work succeeded.
     pub good: bool,
     pub attributes: Vec<(&'static str, String)>,
-    /// Events within the span, each with its time.
+    /// Timestamped events within the span.
     pub events: Vec<(u64, String)>,
 }
 

@@ -14,10 +14,10 @@ use crate::report::Job;
 use crate::vocabulary::Verdict;
 
 /// Version of the line format. Increase it when a column is added or the meaning of a column changes. Format 1, used before rules
-/// version 3, contains the time of a late report where format 2 contains `unknown`.
+/// version 3, records the time of the report if a step was reported late. Format 2 records `unknown` instead.
 pub const FORMAT: u32 = 2;
 
-/// Text used for a time that was not measured.
+/// Placeholder for a time that was not measured.
 const UNKNOWN: &str = "unknown";
 
 /// Columns of a line, in order.
@@ -74,7 +74,7 @@ pub(super) struct RecordedPizza<'a> {
     format: u32,
 }
 
-/// Returns the pizzas of an order that were started: first the discarded ones, then the packed ones.
+/// Returns an order's discarded pizzas, followed by its packed ones. Pizzas that were never started are omitted.
 pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<RecordedPizza<'_>> {
     let order = &ended.order;
     let placed = (order.placed_at, order.placed_wall);

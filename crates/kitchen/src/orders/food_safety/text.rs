@@ -74,7 +74,7 @@ pub fn hash_of(line: &str) -> Option<&str> {
 }
 
 /// Formats a time in milliseconds since 1970, for example as `2026-07-28T12:34:56.789Z`. The `web` crate has its own copy for API
-/// responses, so that their format can be changed.
+/// responses, so that the two formats can change independently.
 pub fn rfc3339(wall_ms: u64) -> String {
     let (days, ms) = (wall_ms / 86_400_000, wall_ms % 86_400_000);
     let (year, month, day) = date(days);
