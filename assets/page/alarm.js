@@ -35,7 +35,7 @@ export function alarm(since) {
   const silent = [...store.ready.values()].filter(answer => answer === null).length, all = store.ready.size;
   const why = hasLeader ? "no device is responding, so check the brokers and the network"
     : silent ? `${silent} of ${all} control computers are not responding` : "the control computers can't reach each other";
-  const full = (store.devices ?? []).filter(d => d.kind === "oven" && d.lanes.some(l => l.content)).map(d => d.id);
+  const full = (store.devices ?? []).filter(d => d.kind === "oven" && d.lanes.some(l => l.content || l.attempts.length)).map(d => d.id);
   const ovens = full.length ? `Take the pizzas out of ${full.join(", ")} by hand.` : "Look into the ovens, and empty them by hand.";
   return `Nobody controls the kitchen. ${ovens} Stop robots at the machine. Since ${since.toLocaleTimeString()}: ${why}.`;
 }

@@ -33,11 +33,12 @@ pub fn print(devices: &Value) {
     eprintln!("{red}{}{plain}", lines(devices).join("\n"));
 }
 
-/// Returns the alarm text, which lists the ovens last reported as occupied (`/v1/devices`).
+/// Returns the alarm text, which lists the ovens last reported as occupied or about to be loaded (`/v1/devices`).
 pub fn lines(devices: &Value) -> [String; 2] {
     let holds_something = |d: &&Value| {
         let lanes = d["lanes"].as_array().into_iter().flatten();
-        d["kind"] == "oven" && lanes.into_iter().any(|lane| lane["content"].is_string())
+        d["kind"] == "oven"
+            && lanes.into_iter().any(|lane| lane["content"].is_string() || lane["attempts"][0].is_string())
     };
     let full: Vec<String> = items(devices).iter().filter(holds_something).map(|d| text(d, "/id")).collect();
     let ovens = match full.is_empty() {
@@ -59,6 +60,9 @@ mod tests {
         let robot = json!({ "id": "robot3", "kind": "robot.after_oven", "lanes": [{ "lane": 0, "content": "7.0.0" }] });
         let devices = json!({ "items": [oven("oven1", json!("8.0.0")), oven("oven2", Value::Null), robot] });
         assert_eq!(lines(&devices)[1], "Take the pizzas out of oven1 by hand.");
+        let loading =
+            json!({ "id": "oven3", "kind": "oven", "lanes": [{ "content": null, "attempts": ["9.0.0-load#1"] }] });
+        assert_eq!(lines(&json!({ "items": [loading] }))[1], "Take the pizzas out of oven3 by hand.");
         assert_eq!(lines(&Value::Null)[1], "Check the ovens, and empty them by hand.");
     }
 }
