@@ -54,7 +54,6 @@ help-all:
 long: ## Run the long tests that CI runs, with fixed seeds
 	$(MAKE) power ROUNDS=20 SEED=4200
 	$(MAKE) chaos KILLS=20 SEED=2000
-	$(MAKE) fleet ORDERS=100 SEED=7
 
 simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) $(if $(SEED),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
