@@ -42,6 +42,9 @@ fn backend_order_starts_after_announcement_is_acknowledged() {
     let mut line = line();
     acknowledge_all(&mut line);
     line.assign("o1", &["plain"], 1);
+    // The scheduler runs only after an entry, so give it a chance to start the order too early.
+    hold(&mut line, true);
+    hold(&mut line, false);
     line.pass(60_000);
     assert_eq!(status(&line, "o1"), Some(OrderStatus::Accepted));
     assert_eq!(news(&line), ["o1/1 ACCEPTED", "o1/1 STARTING"]);
