@@ -94,6 +94,16 @@ impl World {
         places.take_while(|place| place.device == *device).map(|place| place.lane).collect()
     }
 
+    /// Replaces `places` with all occupied places. Returns false if they were already up to date.
+    pub fn refresh_occupied(&self, places: &mut Vec<Place>) -> bool {
+        let contents = self.contents();
+        let has_changed = !contents.pizzas.keys().eq(places.iter());
+        if has_changed {
+            *places = contents.pizzas.keys().cloned().collect();
+        }
+        has_changed
+    }
+
     /// Puts new dough into a gripper.
     pub fn make(&self, at: Place, pizza: Id) -> Result<(), ImpossibleMove> {
         let mut contents = self.contents();

@@ -197,6 +197,9 @@ impl Simulation {
 
     /// Schedules polls of the other devices whose occupied lanes have changed.
     fn wake_sensors(&mut self, except: usize) {
+        if !self.world.refresh_occupied(&mut self.occupied) {
+            return;
+        }
         for device in 0..self.devices.len() {
             let it = &self.devices[device];
             let changed = device != except

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use brigade_device_sim::sim::{Record, World};
+use brigade_device_sim::sim::{Place, Record, World};
 use brigade_kitchen::recipe::{NMinusOne, Settings, built_in_menu};
 use brigade_kitchen::{Command, DeviceKind, Entry, Millis, RecipeId, Rules};
 
@@ -44,6 +44,8 @@ pub struct Simulation {
     pub nodes: Vec<Node>,
     pub devices: Vec<crate::device::SimDevice>,
     pub world: Arc<World>,
+    /// Places that were occupied when the sensors were last checked.
+    pub occupied: Vec<Place>,
     pub wills: BTreeMap<u64, (usize, u32, Rc<Packet>)>,
     pub orders: Vec<Placed>,
     pub backend: Backend,
@@ -136,6 +138,7 @@ impl Simulation {
             nodes,
             devices,
             world: Arc::new(World::new(Record::in_virtual_time())),
+            occupied: Vec::new(),
             wills: BTreeMap::new(),
             orders: Vec::new(),
             backend,
