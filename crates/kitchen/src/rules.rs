@@ -29,8 +29,10 @@ impl Rules {
     pub const RETENTION: Self = Self(2);
     /// When in doubt, food is discarded. Adds measured times, a limit on baking times, disputed oven slots, and the `shop` role.
     pub const SAFE_FOOD: Self = Self(3);
+    /// Robots can be instructed to unload a pizza before its bake has ended (`timed_unload`).
+    pub const TIMED_UNLOADS: Self = Self(4);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self::SAFE_FOOD;
+    pub const NEWEST: Self = Self::TIMED_UNLOADS;
 }
 
 impl Default for Rules {

@@ -50,9 +50,18 @@ fn instructions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, now: M
         }
         memory.sent.insert(instruction.id, mono);
         let ttl_ms = (instruction.created_at + instruction.ttl_ms).saturating_sub(now).max(REPEAT_MS);
-        outgoing.push(Outgoing { device: instruction.device.clone(), cmd: to_cmd(instruction, epoch, ttl_ms) });
+        let mut cmd = to_cmd(instruction, epoch, ttl_ms);
+        shorten_delay(&mut cmd, now.saturating_sub(instruction.created_at));
+        outgoing.push(Outgoing { device: instruction.device.clone(), cmd });
     }
     outgoing
+}
+
+/// Subtracts an instruction's age from its delay, because a device counts the delay from when it accepts the task.
+fn shorten_delay(cmd: &mut Cmd, age_ms: Millis) {
+    if let protocol::Op::TaskStart(TaskStart { after: Some(protocol::After::Delay { ms }), .. }) = &mut cmd.op {
+        *ms = ms.saturating_sub(age_ms);
+    }
 }
 
 fn is_due(kitchen: &Kitchen, instruction: &Instruction, epoch: Epoch, now: Millis) -> bool {

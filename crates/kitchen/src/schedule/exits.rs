@@ -53,8 +53,8 @@ impl Kitchen {
     }
 
     /// Assigns the exit to the robot that is actually unloading the pizza, which may not be the reserved one.
-    pub(super) fn take_exit(&mut self, id: PizzaId, device: &DeviceId, recipe: &Recipe) {
-        let from = self.meta.now;
+    pub(super) fn take_exit(&mut self, id: PizzaId, device: &DeviceId, from: Millis) {
+        let Some(recipe) = self.pizzas.get(&id).and_then(|pizza| self.recipes.get(&pizza.recipe)) else { return };
         let finish_ms = self.pace(device, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
         let until = from + self.expected_ms(device, Action::Unload, recipe.transfer_ms) + finish_ms;
         if let Some(pizza) = self.pizzas.get_mut(&id) {

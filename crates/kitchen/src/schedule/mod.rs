@@ -8,7 +8,7 @@
 //! - `line`: when slots and robots become free
 //! - `plan`: how a pizza would pass through an oven and its exit
 //! - `choose`: which pizza has the lowest cost
-//! - `prep`, `load`, `unload`, `shelve`: start the steps
+//! - `prep`, `load`, `unload`, `timed_unload`, `shelve`: start the steps
 //! - `exits`: reservations, their replacement, and the check for the loss of a robot
 //! - `limit`: the highest possible rate
 //! - `forecast`: quotes for new orders
@@ -24,6 +24,7 @@ mod load;
 mod plan;
 mod prep;
 mod shelve;
+mod timed_unload;
 mod unload;
 
 use super::ids::{Millis, PizzaId};
@@ -69,9 +70,11 @@ impl Kitchen {
             self.begin_preps();
             // Announce upcoming orders to the backend only after this run has started all the orders it can.
             self.announce_starts();
-            // Finally, use idle robots to clear lanes, and self-test devices that are returning to service.
+            // Use idle robots to clear lanes, and self-test devices that are returning to service.
             self.clear_lanes();
             self.test_returned_devices();
+            // Robots that are still idle wait for the next bake to end.
+            self.schedule_timed_unloads();
         }
         self.refresh_status();
     }

@@ -1,10 +1,11 @@
 //! Takes pizzas out of the ovens and finishes them.
 
-use crate::ids::DeviceId;
+use crate::ids::{DeviceId, Millis};
 use crate::outbox::Params;
 use crate::pizza::{Input, Pizza, PizzaState, Place};
 use crate::recipe::Recipe;
 use crate::report::{AttemptId, Job, TaskId};
+use crate::work::opening::Start;
 use crate::{Action, Device, Kitchen};
 
 impl Kitchen {
@@ -38,18 +39,23 @@ impl Kitchen {
             let untouched = self.lane(&slot).is_some_and(|l| l.busy.iter().all(only_baked));
             let Some(recipe) = self.recipe_of(&pizza).filter(|_| untouched) else { continue };
             let Some(gripper) = self.unloader(&pizza, &recipe) else { continue };
-            self.take_exit(pizza.id, &gripper.device, &recipe);
-            let params = Params { ms: recipe.transfer_ms, oven: Some(slot.clone()), ..Params::default() };
-            let start = self.start(Job::Unload, vec![gripper, slot], params);
+            self.take_exit(pizza.id, &gripper.device, self.meta.now);
+            let start = self.start_unload(vec![gripper, slot], recipe.transfer_ms);
             self.open_attempt(pizza.id, start);
             self.feed_pizza(pizza.id, Input::UnloadOpened);
         }
     }
 
+    /// `touches` contains the gripper and the oven slot.
+    pub(super) fn start_unload(&self, touches: Vec<Place>, transfer_ms: Millis) -> Start {
+        let params = Params { ms: transfer_ms, oven: touches.last().cloned(), ..Params::default() };
+        self.start(Job::Unload, touches, params)
+    }
+
     /// Picks a robot to unload the pizza. Prefers the reserved robot, then any free robot that no other pizza needs in the
     /// meantime. If all free robots are needed, returns one of them anyway, because a baked pizza burns sooner than one that is
     /// still baking.
-    fn unloader(&self, pizza: &Pizza, recipe: &Recipe) -> Option<Place> {
+    pub(super) fn unloader(&self, pizza: &Pizza, recipe: &Recipe) -> Option<Place> {
         let gripper = |d: &Device| {
             let able = self.may_begin(d) && d.facts.can(Action::Unload);
             let lane = able.then(|| d.free_lane()).flatten()?;

@@ -66,12 +66,17 @@ impl Kitchen {
         if reaches_into_oven && self.devices.get(&attempt.device).is_some_and(|d| d.starts_up) {
             return None;
         }
+        Some(named_at + self.proof_ms(&attempt.device, attempt.max_ms?, attempt.has_after))
+    }
+
+    /// Returns the length of the wait in `proof_by_time`.
+    pub(crate) fn proof_ms(&self, device: &DeviceId, watchdog_ms: Millis, has_after: bool) -> Millis {
         let settings = self.settings();
         let lease_ms = settings.lease_ms.max(self.meta.lease_ms_max);
-        let its_own = self.devices.get(&attempt.device).map_or(0, |d| d.facts.orphan_ms);
-        let orphan_ms = if attempt.has_after { settings.orphan_ms.max(its_own) } else { 0 };
-        let span = lease_ms + attempt.max_ms? + orphan_ms;
-        Some(named_at + span + settings.election_max_ms + span / 100)
+        let its_own = self.devices.get(device).map_or(0, |d| d.facts.orphan_ms);
+        let orphan_ms = if has_after { settings.orphan_ms.max(its_own) } else { 0 };
+        let span = lease_ms + watchdog_ms + orphan_ms;
+        span + settings.election_max_ms + span / 100
     }
 
     /// Ends an attempt whose `proof_at` deadline has passed.

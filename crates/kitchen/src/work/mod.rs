@@ -10,7 +10,7 @@ pub mod disputes;
 mod doubt;
 mod gates;
 mod merge;
-mod opening;
+pub(crate) mod opening;
 pub mod outbox;
 mod outcome;
 mod shelves;

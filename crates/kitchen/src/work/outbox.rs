@@ -65,7 +65,7 @@ pub struct Task {
 pub enum After {
     /// For an oven: an object has been put into this slot.
     Loaded(Lane),
-    /// For a robot: this many milliseconds have passed since it accepted the task.
+    /// For a robot: this many milliseconds have passed since the instruction was created.
     Ms(Millis),
 }
 

@@ -151,10 +151,30 @@ impl Kitchen {
             pizza.unmeasured = false;
         }
         self.feed_pizza(id, Input::BakeEnded);
+        if self.attempts.latest(id, Job::Unload).is_some_and(|unload| unload.has_after) {
+            self.feed_pizza(id, Input::UnloadOpened);
+        }
+    }
+
+    /// Handles the end of a timed unload, which can be reported before the end of the bake. If the robot was early, the pizza
+    /// may be raw.
+    fn after_timed_unload(&mut self, unload: &Attempt, outcome: &Outcome) {
+        let id = unload.id.task.pizza;
+        let is_taken_out = matches!(outcome, Outcome::Succeeded(_)) || self.holds(unload.lane(), id);
+        let Some(pizza) = self.pizzas.get(&id).filter(|_| is_taken_out) else { return };
+        if pizza.bake_end.is_none_or(|bake_end| unload.ended_at(self.meta.now) < bake_end) {
+            self.discard(id, Spoiled::BakeFailed, true);
+        } else if pizza.state == PizzaState::Baking {
+            self.bake_ended(id, None);
+            self.feed_pizza(id, Input::UnloadOpened);
+        }
     }
 
     fn after_unload(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let id = attempt.id.task.pizza;
+        if attempt.has_after {
+            self.after_timed_unload(attempt, outcome);
+        }
         if self.pizzas.get(&id).is_none_or(|p| p.state != PizzaState::Unloading) {
             return;
         }

@@ -24,4 +24,5 @@ mod restored;
 mod retention;
 mod safe_food;
 mod scenarios;
+mod timed_unloads;
 mod world;

@@ -75,6 +75,9 @@ pub struct ModelDevice {
     pub temp_dc: Option<i32>,
     /// Start and end times that an oven reports for finished bakes.
     pub ages: Option<Ages>,
+    /// If true, the device reports the real start and end of its tasks instead.
+    pub measures_times: bool,
+    now: Millis,
     pub tasks: BTreeMap<AttemptId, ModelTask>,
     pub last: Option<Report>,
     pub sent: Vec<Report>,
@@ -113,6 +116,8 @@ impl ModelDevice {
             held: false,
             temp_dc: None,
             ages: None,
+            measures_times: false,
+            now: 0,
             tasks: BTreeMap::new(),
             last: None,
             sent: Vec::new(),
@@ -298,6 +303,7 @@ impl ModelDevice {
 
     /// Advances the device's tasks. If the device is stopped, they are delayed by `paused_ms`, the time since the last call.
     pub fn work(&mut self, now: Millis, paused_ms: Millis, world: &mut World) {
+        self.now = now;
         if self.faults.off || self.faults.hung || self.faults.frozen {
             return self.delay(paused_ms);
         }
@@ -348,7 +354,8 @@ impl ModelDevice {
         let leased = *epoch == self.fence && now < until + orphan && open.contains(&task.instruction);
         let ready = match task.task.after {
             Some(After::Loaded(lane)) => !self.faults.blind && world.lanes.contains_key(&place(&self.id, lane)),
-            Some(After::Ms(_)) | None => true,
+            Some(After::Ms(ms)) => now >= task.expires_at - task.task.start_within_ms + ms,
+            None => true,
         };
         leased && !self.faults.unleased && ready && !self.held && !self.estop && self.mode == Mode::Automatic
     }
@@ -439,7 +446,7 @@ impl ModelDevice {
             code: t.code.clone(),
             detail: String::new(),
             temp_dc: self.temp_dc.filter(|_| t.task.action == Action::Bake && t.state.is_over()),
-            ages: self.ages.filter(|_| t.task.action == Action::Bake && t.state.is_over()),
+            ages: self.ages_of(t),
         };
         let mut report = Report {
             boot: self.boot,
@@ -460,6 +467,19 @@ impl ModelDevice {
             self.last = Some(report.clone());
         }
         report
+    }
+
+    fn ages_of(&self, task: &ModelTask) -> Option<Ages> {
+        if !self.measures_times {
+            return self.ages.filter(|_| task.task.action == Action::Bake && task.state.is_over());
+        }
+        let began_ms = Some(self.now.saturating_sub(2 * task.half_at - task.end_at));
+        let ended_ms = task.state.is_over().then(|| self.now.saturating_sub(task.end_at));
+        matches!(task.state, TaskState::Running | TaskState::Finished).then_some(Ages {
+            began_ms,
+            ended_ms,
+            is_measured: true,
+        })
     }
 
     /// Forgets a pizza that was removed from its lane by hand.

@@ -8,7 +8,7 @@ use brigade_history::DeviceFact;
 use brigade_kitchen::{
     Applied, CommandResult, DeviceId, Epoch, Event, InstructionId, Millis, OrderStatus, Question, Row, Rules,
 };
-use brigade_protocol::{Attempt, Cmd, Leader, Leaf, Lease, Message, Op, TaskStart, decode};
+use brigade_protocol::{Attempt, Cmd, Id, Leader, Leaf, Lease, Message, Op, TaskStart, decode};
 
 use crate::proofs::Proofs;
 use crate::run::Simulation;
@@ -37,6 +37,8 @@ pub struct Checks {
     packed: BTreeMap<String, u32>,
     /// Pizzas that must not be served, with the reason recorded by the devices.
     pub spoiled: BTreeMap<String, String>,
+    /// True time from which each pizza may be unloaded.
+    pub baked_at: BTreeMap<Id, Millis>,
     asked_to_remove: BTreeSet<String>,
     accepted: BTreeSet<String>,
     epoch: Epoch,

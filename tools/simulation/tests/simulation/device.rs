@@ -7,7 +7,7 @@ use std::rc::Rc;
 use brigade_device::{Device, Output, Session};
 use brigade_device_sim::sim::{FaultHandle, Faults, Machine, MachineOptions, Place, facts_of};
 use brigade_kitchen::{DeviceId, DeviceKind, Lane, Millis};
-use brigade_protocol::{Facts, Id, Message, Topic};
+use brigade_protocol::{After, Facts, Id, Message, TaskStart, Topic};
 
 use crate::agenda::Event;
 use crate::bus::{Packet, Sender};
@@ -243,6 +243,7 @@ impl Simulation {
                 if let Some((machine, _)) = &mut self.devices[device].running {
                     machine.start(now, &task);
                 }
+                self.check_timer(&task);
                 self.ambush_start(device, &task);
                 self.wake_device(device, 1);
             }
@@ -260,6 +261,23 @@ impl Simulation {
                 machine.on_notice(now, &notice);
                 self.seen.notice(&notice);
             }
+        }
+    }
+
+    /// Checks that a timed unload does not start before its bake has run for 98% of its time.
+    fn check_timer(&mut self, task: &TaskStart) {
+        match task.after {
+            Some(After::Event { .. }) => {
+                self.checks.baked_at.insert(task.pizza.clone(), self.now + task.params.ms.unwrap_or(0) * 98 / 100);
+            }
+            Some(After::Delay { .. }) => {
+                let is_led = (0..self.nodes.len()).any(|node| self.quorum_holds(node));
+                self.seen.count(if is_led { "timed unloads" } else { "timed unloads without a node in charge" });
+                if self.checks.baked_at.get(&task.pizza).is_none_or(|at| self.now < *at) {
+                    self.fail(format!("{} was unloaded before it was baked", task.pizza));
+                }
+            }
+            None => {}
         }
     }
 

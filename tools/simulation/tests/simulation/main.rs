@@ -32,7 +32,7 @@ mod voice;
 use many::{Plan, run_many};
 
 /// Events that must occur at least once in a few hundred seeds. Otherwise, the test has not exercised the faults that it claims to cover.
-const MUST_BE_SEEN: [&str; 60] = [
+const MUST_BE_SEEN: [&str; 61] = [
     "leaders killed",
     "followers killed",
     "all controllers killed",
@@ -55,6 +55,7 @@ const MUST_BE_SEEN: [&str; 60] = [
     "cancellations",
     "questions answered",
     "devices lost",
+    "timed unloads",
     "devices without power",
     "devices cut off",
     "devices with faults",

@@ -2,7 +2,7 @@
 //! real-time speed.
 //!
 //! `cargo test --package brigade-simulation --test simulation -- --ignored --nocapture outages` prints the table in
-//! docs/develop/reliability.md.
+//! docs/develop/reliability.md. `OUTAGE_MS` and `RULES` select a single row. `TRACE=1` prints the runs that lost a pizza.
 
 use brigade_kitchen::{Millis, OrderStatus, Rules};
 
@@ -26,7 +26,7 @@ struct Cost {
 fn cost(seeds: u64, rules: Rules, span_ms: Millis) -> Cost {
     let mut cost = Cost::default();
     for seed in 0..seeds {
-        let mut sim = Simulation::new(seed, false, Some(rules));
+        let mut sim = Simulation::new(seed, setting::<u8>("TRACE").is_some(), Some(rules));
         if span_ms > 0 {
             sim.agenda.at(480_000 + seed * 1_777 % 180_000, Event::Outage(span_ms));
         }
@@ -38,18 +38,25 @@ fn cost(seeds: u64, rules: Rules, span_ms: Millis) -> Cost {
         let is_burnt = |pizza: &String| sim.checks.spoiled.get(pizza).is_some_and(|why| why == "burnt");
         cost.served += ready.map(|pizza| pizza.to_string()).filter(is_burnt).count();
         cost.burnt += sim.checks.spoiled.values().filter(|why| *why == "burnt").count();
+        if sim.trace.is_on && sim.checks.remade > 0 {
+            println!("seed {seed}\n{}", sim.trace.lines.join("\n"));
+        }
         cost.remade += sim.checks.remade;
     }
     cost
 }
 
+fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
+    std::env::var(name).ok()?.parse().ok()
+}
+
 #[test]
 #[ignore = "only prints figures: see the top of this file"]
 fn measure_pizzas_lost_in_outages() {
-    let seeds = std::env::var("SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(KITCHENS);
+    let seeds = setting("SEEDS").unwrap_or(KITCHENS);
     println!("{seeds} kitchens per row; pizzas per kitchen: remade, burnt in the oven, burnt and served");
-    for span_ms in [0, 5_000, 20_000, 60_000, 120_000] {
-        for rules in [Rules::RETENTION, Rules::NEWEST] {
+    for span_ms in setting("OUTAGE_MS").map_or(vec![0, 5_000, 20_000, 60_000, 120_000], |ms| vec![ms]) {
+        for rules in setting("RULES").map_or(vec![Rules::RETENTION, Rules::NEWEST], |rules| vec![Rules(rules)]) {
             let Cost { remade, burnt, served } = cost(seeds, rules, span_ms);
             let each = |count: usize| count as f64 / seeds as f64;
             let (remade, burnt, served) = (each(remade as usize), each(burnt), each(served));

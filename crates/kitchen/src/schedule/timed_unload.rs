@@ -1,0 +1,105 @@
+//! Instructs an idle robot to unload a pizza shortly before its bake ends. The robot then starts on its own timer, even if the
+//! kitchen loses its majority or its brokers in the meantime. Since rules version 4.
+//!
+//! The pizza stays BAKING until its bake ends. The instruction is sent as late as possible, because it ties the pizza to one
+//! robot. Sending it earlier would not help: a robot starts nothing later than `orphan_ms` after its last lease.
+
+use crate::attempt::{Attempt, AttemptState};
+use crate::ids::{Millis, PizzaId};
+use crate::outbox::After;
+use crate::pizza::{Pizza, PizzaState, Place};
+use crate::recipe::Recipe;
+use crate::report::Job;
+use crate::{Action, Device, DeviceKind, Kitchen, Rules};
+
+/// An oven is punctual if its bakes differ from the recipe by at most this many thousandths.
+const PUNCTUAL_PERMILLE: u32 = 20;
+
+impl Kitchen {
+    /// Opens timed unloads in the order in which the bakes end. Cancels those that keep a robot from a more urgent pizza, and
+    /// those whose robot is no longer available.
+    pub(super) fn schedule_timed_unloads(&mut self) {
+        if self.rules() < Rules::TIMED_UNLOADS {
+            return;
+        }
+        let mut in_ovens = self.ids_in(&[PizzaState::Baking, PizzaState::Baked]);
+        in_ovens.sort_by_key(|id| self.pizzas.get(id).map(|pizza| pizza.bake_end));
+        let mut is_next = true;
+        for id in in_ovens {
+            let Some(pizza) = self.pizzas.get(&id) else { continue };
+            if let Some(unload) = self.attempts.latest(id, Job::Unload) {
+                let is_available = self.devices.get(&unload.device).is_some_and(|robot| self.may_take_exits(robot));
+                if unload.started_at.is_none() && !(is_next && is_available) {
+                    self.request_cancel(unload.id);
+                }
+            } else if is_next {
+                is_next = self.plan_timed_unload(pizza).is_some_and(|plan| self.open_timed_unload(plan));
+            }
+        }
+    }
+
+    /// Returns None if the pizza must wait for its oven's report.
+    fn plan_timed_unload(&self, pizza: &Pizza) -> Option<TimedUnload> {
+        if pizza.state != PizzaState::Baking || pizza.tries.contains_key(&Job::Unload) {
+            return None;
+        }
+        let bake = self.attempts.latest(pizza.id, Job::Bake).filter(|bake| self.ends_on_time(bake))?;
+        let slot = bake.lane();
+        self.lane(slot).filter(|lane| lane.busy.len() == 1 && lane.blocked.is_none())?;
+        let recipe = self.recipes.get(&pizza.recipe)?;
+        let gripper = self.unloader(pizza, recipe)?;
+        let robot = self.devices.get(&gripper.device).filter(|robot| self.may_unload_on_timer(robot, bake, recipe))?;
+        Some(TimedUnload {
+            pizza: pizza.id,
+            touches: vec![gripper, slot.clone()],
+            transfer_ms: recipe.transfer_ms,
+            delay_ms: pizza.bake_end?.checked_sub(self.meta.now)?,
+            delay_ms_max: self.settings().lease_ms + robot.facts.orphan_ms,
+        })
+    }
+
+    /// Returns true if the start of a running bake is known, and its oven has been punctual so far. A new oven is judged by
+    /// the others.
+    fn ends_on_time(&self, bake: &Attempt) -> bool {
+        let is_start_known = bake.times.is_some_and(|times| times.began_at.is_some() && !times.is_estimated);
+        let pace = self.learned(&bake.device, Action::Bake).map(|learned| learned.overall);
+        let is_punctual = pace.is_some_and(|pace| pace.mean.abs_diff(1_000) + pace.deviation <= PUNCTUAL_PERMILLE);
+        bake.state == AttemptState::Running && is_start_known && is_punctual
+    }
+
+    /// If a robot is lost while it waits, the slot stays blocked until there is proof that the attempt has ended. The pizza's
+    /// window must then still be long enough for another robot to unload it.
+    fn may_unload_on_timer(&self, robot: &Device, bake: &Attempt, recipe: &Recipe) -> bool {
+        let watchdog_ms = self.watchdog_ms(&robot.id, Action::Unload, recipe.transfer_ms);
+        let rescue_ms = self.proof_ms(&robot.id, watchdog_ms, true) + recipe.transfer_ms;
+        robot.facts.kind == DeviceKind::AfterOven
+            && robot.facts.orphan_ms > 0
+            && self.may_take_exits(robot)
+            && bake.window_ms.is_some_and(|window_ms| rescue_ms <= window_ms)
+    }
+
+    /// Returns false if it is too early. The scheduler then runs again at the right time.
+    fn open_timed_unload(&mut self, plan: TimedUnload) -> bool {
+        if plan.delay_ms > plan.delay_ms_max {
+            self.replan_in(plan.delay_ms - plan.delay_ms_max);
+            return false;
+        }
+        let mut start = self.start_unload(plan.touches, plan.transfer_ms);
+        start.after = Some(After::Ms(plan.delay_ms));
+        start.start_within_ms += plan.delay_ms;
+        self.take_exit(plan.pizza, &start.device, self.meta.now + plan.delay_ms);
+        self.open_attempt(plan.pizza, start);
+        true
+    }
+}
+
+struct TimedUnload {
+    pizza: PizzaId,
+    /// The gripper and the oven slot.
+    touches: Vec<Place>,
+    transfer_ms: Millis,
+    /// Time until the bake ends.
+    delay_ms: Millis,
+    /// How long the robot may start a task without hearing from a controller.
+    delay_ms_max: Millis,
+}

@@ -1,0 +1,82 @@
+//! Tests unloads that a robot starts on its own timer.
+
+use brigade_kitchen::{AttemptState, DeviceKind, Directive, Job, Millis, PizzaState as S, Rules, Spoiled};
+
+use crate::line::Line;
+use crate::safe_food::{discards, ends_ready};
+
+/// Returns a kitchen whose second bake ends in about 8 s. The oven takes `oven_percent` of the recipe's time.
+fn nearly_baked(rules: Rules, orphan_ms: Millis, oven_percent: u64) -> Line {
+    let mut line = Line::under(rules);
+    line.install("b1", DeviceKind::BeforeOven, 1);
+    line.install("oven1", DeviceKind::Oven, 1);
+    for robot in ["a1", "a2"] {
+        line.install_with(robot, DeviceKind::AfterOven, |facts| facts.orphan_ms = orphan_ms);
+    }
+    line.devices.values_mut().for_each(|device| device.measures_times = true);
+    line.device("oven1").faults.slow_percent = oven_percent;
+    line.order("first", &["plain"]);
+    line.until("the first order has ended", |l| l.end_of("first").is_some());
+    line.order("o1", &["plain"]);
+    line.until_state(S::Baking);
+    line.pass(12_000);
+    line
+}
+
+/// Returns the robot that has accepted an unload but not started it.
+fn waiting_robot(line: &Line) -> Option<String> {
+    let mut unloads = line.kitchen().attempts().filter(|attempt| attempt.id.task.job == Job::Unload);
+    unloads.find(|unload| unload.state == AttemptState::Accepted).map(|unload| unload.device.to_string())
+}
+
+fn with_waiting_robot() -> (Line, String) {
+    let line = nearly_baked(Rules::NEWEST, 10_000, 100);
+    let robot = waiting_robot(&line).expect("a robot is waiting for the end of the bake");
+    (line, robot)
+}
+
+#[test]
+fn pizza_whose_bake_ends_early_in_outage_is_saved() {
+    for (rules, expected) in [(Rules::SAFE_FOOD, vec![Spoiled::Burnt]), (Rules::TIMED_UNLOADS, vec![])] {
+        let mut line = nearly_baked(rules, 10_000, 100);
+        line.outage(60_000);
+        line.take_charge(true);
+        ends_ready(&mut line);
+        assert_eq!(discards(&line), expected, "rules {rules}");
+    }
+}
+
+#[test]
+fn second_robot_saves_pizza_if_waiting_robot_becomes_unavailable() {
+    let faults: [fn(&mut Line, &str); 3] = [
+        |line, robot| line.reboot(robot, 50_000),
+        |line, robot| line.reboot(robot, 1_000),
+        |line, robot| drop(line.direct(robot, Directive::Hold)),
+    ];
+    for (n, fault) in faults.iter().enumerate() {
+        let (mut line, robot) = with_waiting_robot();
+        fault(&mut line, &robot);
+        ends_ready(&mut line);
+        assert_eq!(discards(&line), [], "fault {n}");
+    }
+}
+
+#[test]
+fn pizza_unloaded_before_its_bake_ends_is_discarded() {
+    let (mut line, robot) = with_waiting_robot();
+    line.device(&robot).tasks.values_mut().for_each(|task| task.task.after = None);
+    line.until("the pizza is discarded", |l| !discards(l).is_empty());
+    assert_eq!(discards(&line), [Spoiled::BakeFailed]);
+}
+
+#[test]
+fn unpunctual_oven_is_not_unloaded_on_timer() {
+    assert_eq!(waiting_robot(&nearly_baked(Rules::NEWEST, 10_000, 110)), None);
+}
+
+#[test]
+fn robot_does_not_unload_on_timer_if_orphan_ms_is_zero_or_exceeds_window() {
+    for orphan_ms in [0, 60_000] {
+        assert_eq!(waiting_robot(&nearly_baked(Rules::NEWEST, orphan_ms, 100)), None, "orphan_ms {orphan_ms}");
+    }
+}
