@@ -8,7 +8,7 @@ use super::ids::{Epoch, Millis, NodeId};
 use super::pizza::{Custody, PizzaState, Spoiled};
 use super::refusal::Refusal;
 use super::report::Job;
-use super::{Command, Kitchen};
+use super::{Command, Kitchen, Rules};
 
 /// The node in charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,6 +78,9 @@ impl Kitchen {
         }
         if self.errs_on_the_safe_side() {
             self.extend_report_deadlines();
+        }
+        if self.rules() >= Rules::TIMED_UNLOADS {
+            self.cancel_expired_unloads();
         }
         self.event(Event::InCharge { node, epoch });
         Ok(Reply::InCharge { epoch })

@@ -125,6 +125,19 @@ impl Kitchen {
         }
     }
 
+    /// Cancels unloads whose instructions expired during an outage. They will not be sent any more, so their robots would
+    /// otherwise stand idle until the report deadline. Since rules version 4.
+    pub(crate) fn cancel_expired_unloads(&mut self) {
+        let has_expired = |a: &&Attempt| {
+            let instruction = self.outbox.get(&a.instruction).filter(|_| a.state == AttemptState::Planned);
+            instruction.is_some_and(|i| i.created_at + i.ttl_ms < self.meta.now)
+        };
+        let unloads = self.attempts.values().filter(|a| a.id.task.job == Job::Unload);
+        for id in unloads.filter(has_expired).map(|a| a.id).collect::<Vec<_>>() {
+            self.request_cancel(id);
+        }
+    }
+
     /// Returns true if the end of the bake is not expected to be reported, for example because the oven is lost.
     pub(crate) fn bakes_unseen(&self, pizza: &Pizza) -> bool {
         self.attempts.latest(pizza.id, Job::Bake).is_none_or(|a| a.state == AttemptState::Unknown)

@@ -3,7 +3,7 @@
 use brigade_kitchen::{AttemptState, DeviceKind, Directive, Job, Millis, PizzaState as S, Rules, Spoiled};
 
 use crate::line::Line;
-use crate::safe_food::{discards, ends_ready};
+use crate::safe_food::{baking, discards, ends_ready};
 
 /// Returns a kitchen whose second bake ends in about 8 s. The oven takes `oven_percent` of the recipe's time.
 fn nearly_baked(rules: Rules, orphan_ms: Millis, oven_percent: u64) -> Line {
@@ -79,4 +79,15 @@ fn robot_does_not_unload_on_timer_if_orphan_ms_is_zero_or_exceeds_window() {
     for orphan_ms in [0, 60_000] {
         assert_eq!(waiting_robot(&nearly_baked(Rules::NEWEST, orphan_ms, 100)), None, "orphan_ms {orphan_ms}");
     }
+}
+
+#[test]
+fn unload_that_expired_during_outage_is_cancelled_at_takeover() {
+    let mut line = baking(1, 1, 1);
+    line.device("a1").faults.mute = u32::MAX;
+    line.until_state(S::Unloading);
+    line.outage(20_000);
+    line.take_charge(true);
+    let unload = line.kitchen().attempts().find(|attempt| attempt.id.task.job == Job::Unload);
+    assert!(unload.is_some_and(|unload| unload.cancel.is_some()), "{unload:?}");
 }
