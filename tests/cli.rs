@@ -11,7 +11,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 76] = [
+const COMMANDS: [&str; 78] = [
     "",
     "controller",
     "backend",
@@ -29,6 +29,8 @@ const COMMANDS: [&str; 76] = [
     "health",
     "ctl",
     "ctl status",
+    "ctl hold",
+    "ctl resume",
     "ctl orders",
     "ctl orders list",
     "ctl orders show",

@@ -4,7 +4,7 @@
 import { aboutDevice } from "./actions.js";
 import { h } from "./dom.js";
 import { left, since, store } from "./store.js";
-import { amount, clock, countdown, plain, tone } from "./words.js";
+import { amount, clock, countdown, heldBy, plain, tone } from "./words.js";
 
 const STAGES = [
   ["robot.before_oven", "Before the oven", "prep"],
@@ -46,6 +46,7 @@ function device(d, pizzas) {
       h("b", {}, d.id), h("span.state", {}, plain(d.state)), d.zone && h("small.soft", {}, d.zone)),
     d.lanes.filter(l => l.content || l.attempts.length || l.incident).map(l => lane(d, l, pizzas)),
     d.errors.length > 0 && h("p.bad", {}, d.errors.join(", ")),
+    (d.holds ?? []).map(hold => h("p.warn", {}, heldBy(hold))),
     quarantine(d),
     idle && h("p.why", {}, why.text));
 }

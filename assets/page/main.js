@@ -67,10 +67,12 @@ function head() {
   const zones = [...new Set((store.devices ?? []).map(d => d.zone))].filter(Boolean).sort(), held = k.held_zones.includes("");
   const state = { NORMAL: "good", OUT_OF_ORDER: "bad" }[k.state] ?? "warn", lost = uncontrolledSince();
   const standing = lost ? h("span.pill.bad", { key: "state" }, "nobody in control") : h("span.pill", { key: "state", class: state }, plain(k.status).replace("(", " ("));
-  return [h("h1", {}, k.kitchen), standing, held && h("span.pill.bad", {}, "held"),
-    ...k.held_zones.filter(Boolean).map(zone => h("span.pill.bad", {}, `${zone} held`)), h("span", {}, summary()), linked(), who(),
+  const owners = zone => (k.holds ?? []).filter(hold => hold.zone === zone).map(hold => ` by ${hold.owner}`).join(" and");
+  return [h("h1", {}, k.kitchen), standing, held && h("span.pill.bad", {}, `held${owners("")}`),
+    ...k.held_zones.filter(Boolean).map(zone => h("span.pill.bad", {}, `${zone} held${owners(zone)}`)), h("span", {}, summary()), linked(), who(),
     h("nav.row", { "aria-label": "Kitchen" },
-      may("/v1/kitchen/hold") && h("button.danger", { onclick: () => aboutKitchen(held ? "resume" : "hold") }, held ? "Resume all" : "Hold all"),
+      may("/v1/kitchen/hold") && h("button.danger", { onclick: () => aboutKitchen("hold") }, "Hold all"),
+      may("/v1/kitchen/resume") && held && h("button", { onclick: () => aboutKitchen("resume") }, "Resume all"),
       may("/v1/kitchen/hold") && zones.length > 0 && h("button", { onclick: () => aboutZones(zones) }, "Zones"),
       may("/v1/kitchen/drain") && h("button", { onclick: () => aboutKitchen(k.draining ? "undrain" : "drain") }, k.draining ? "Accept new orders" : "Stop new orders"),
       ...VIEWS.filter(([name]) => name !== view()).map(([name, href, text]) => h("a", { key: name, href }, text)))].filter(Boolean);

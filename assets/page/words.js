@@ -25,3 +25,6 @@ const TONE = new Map(Object.entries(TONES).flatMap(([tone, words]) => words.spli
 
 /** Returns the colour class of a state: good, busy, warn or bad. Waiting states have none. The page also shows each state in words. */
 export const tone = state => TONE.get(state) ?? "";
+
+/** Describes a hold: its owner, start and reason. */
+export const heldBy = hold => `held by ${hold.owner} since ${new Date(hold.since).toLocaleString([], { dateStyle: "short", timeStyle: "short" })}${hold.reason && ` (${hold.reason})`}`;

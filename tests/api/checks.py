@@ -32,6 +32,10 @@ RULES = {
     "put_settings": "the names of zones and shelves must not be empty",
     "hold_kitchen": "the length of a zone's name is limited in bytes, not in characters",
     "resume_kitchen": "the length of a zone's name is limited in bytes, not in characters",
+    "hold_device": "a device has at most 8 holds",
+    "maintain_device": "a device has at most 8 holds",
+    "resume_device": "the length of an owner's name is limited",
+    "retire_device": "the length of an owner's name is limited",
     "put_recipe": "the lengths of title and program are limited in bytes, not in characters",
 }
 

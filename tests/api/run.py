@@ -63,7 +63,8 @@ class Undo:
                 if kitchen["draining"]:
                     self.ask("/v1/kitchen/undrain", {})
                 for zone in kitchen["held_zones"]:
-                    self.ask("/v1/kitchen/resume", {"zone": zone})
+                    owners = [hold["owner"] for hold in kitchen["holds"] if hold["zone"] == zone]
+                    self.ask("/v1/kitchen/resume", {"zone": zone, "override": owners, "reason": "a test"})
                 self.ask("/v1/kitchen/settings", self.settings, "PUT")
                 self.ask(f"/v1/orders/guest-{time.monotonic_ns()}", {"items": ["margherita"]}, "PUT")
 

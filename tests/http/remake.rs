@@ -2,12 +2,13 @@
 
 use brigade::kitchen::device::actions_of;
 use brigade::kitchen::{ActionFact, Command, Condition, DeviceId, DeviceKind, Facts, Mode, Report};
+use brigade::raft::RaftNode;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use crate::support::Kitchen;
 
-fn facts(kind: DeviceKind) -> Facts {
+pub fn facts(kind: DeviceKind) -> Facts {
     let action = |action: &_| ActionFact { action: *action, typ_ms: 60_000, max_ms: 600_000 };
     Facts {
         kind,
@@ -24,13 +25,9 @@ fn facts(kind: DeviceKind) -> Facts {
 }
 
 /// Puts the node in charge, and registers a before-oven robot, an oven and an after-oven robot.
-async fn register_devices(kitchen: &Kitchen) {
-    let node = &kitchen.members[&1].node;
+pub async fn announce_devices(node: &RaftNode) {
     let (epoch, _) = node.take_charge(1).await.unwrap();
     let propose = async |command| drop(node.propose(command, Some(epoch)).await.unwrap());
-    let mut settings = kitchen.get("/v1/kitchen/settings").await.expect(StatusCode::OK);
-    settings["adopt_at_once"] = json!(true);
-    kitchen.put("/v1/kitchen/settings", settings).await.expect(StatusCode::OK);
     for (id, kind) in [("b1", DeviceKind::BeforeOven), ("oven1", DeviceKind::Oven), ("a1", DeviceKind::AfterOven)] {
         let device: DeviceId = id.parse().unwrap();
         let (mode, condition) = (Mode::Automatic, Condition::Idle);
@@ -66,7 +63,7 @@ fn report(reason: &str) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn pizza_reported_as_bad_is_remade_once() {
     let kitchen = Kitchen::open(1).await;
-    register_devices(&kitchen).await;
+    announce_devices(&kitchen.members[&1].node).await;
     let bad = start_pizza(&kitchen).await;
     let remade = kitchen.post(&format!("{bad}/remake"), report("wrong topping")).await.expect(StatusCode::OK);
     assert!(remade["id"].as_str().unwrap().ends_with(".0.1"), "{remade}");
@@ -86,7 +83,7 @@ async fn pizza_reported_as_bad_is_remade_once() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn remake_requires_pizza_actor_and_reason() {
     let kitchen = Kitchen::open(1).await;
-    register_devices(&kitchen).await;
+    announce_devices(&kitchen.members[&1].node).await;
     let bad = format!("{}/remake", start_pizza(&kitchen).await);
     for body in [json!({}), json!({ "actor": "ann" }), json!({ "actor": " ", "reason": "x" }), report(" ")] {
         kitchen.post(&bad, body).await.problem(422, "invalid");
@@ -101,7 +98,7 @@ async fn remake_requires_pizza_actor_and_reason() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_pizza_can_be_remade_from_command_line() {
     let kitchen = Kitchen::open(1).await;
-    register_devices(&kitchen).await;
+    announce_devices(&kitchen.members[&1].node).await;
     let bad = start_pizza(&kitchen).await;
     let pizza = bad.rsplit('/').next().unwrap();
     let api = &kitchen.members[&1].api;

@@ -182,6 +182,27 @@ def check_operator_actions(browser, kitchen):
     browser.wait_for("the page shows the held device", "document.querySelector('.device .state').textContent === 'held'")
 
 
+def check_override(browser, kitchen, folder):
+    """Ends another person's hold. The page must show the owner, and ask for a second confirmation."""
+    kitchen.ask("/v1/devices/robot4/hold", {"actor": "bob", "reason": "cleaning the gripper"})
+    browser.wait_for("the page shows the owner", "document.getElementById('line').textContent.includes('held by admin: bob')")
+    browser.run("localStorage.setItem('actor', 'bob')")
+    browser.run(press("robot4"))
+    assert browser.run("document.querySelector('[name=actor]').value") == "", "the dialog must not suggest the owner's name"
+    browser.run("document.querySelectorAll('#dialog .choice').forEach(l => l.textContent.startsWith('Hold') && l.click())")
+    assert "not lock-out/tag-out" in browser.run("document.getElementById('dialog').textContent")
+    browser.shoot(f"{folder}/hold-dialog.png")
+    browser.run(confirm_dialog("Resume", "Bob has gone home"))
+    browser.wait_for("the dialog asks for an override", "document.querySelector('[name=override]') !== null")
+    browser.shoot(f"{folder}/override-dialog.png")
+    assert kitchen.get("/v1/devices/robot4")["held"] and not browser.run("document.querySelector('#dialog form').checkValidity()")
+    browser.run("document.querySelector('[name=override]').click()")
+    browser.run(press("Override and resume"))
+    browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
+    record = kitchen.get("/v1/audit?object=devices/robot4")["items"][0]
+    assert (record["outcome"], record["overrides"], record["reason"]) == ("done", ["admin: bob"], "Bob has gone home"), record
+
+
 def check_update_rate(browser, kitchen, seconds=10):
     """Holds and resumes a device more than 60 times per second. The page must keep up with the updates."""
     device, stop = kitchen.get("/v1/devices?kind=camera")["items"][0]["id"], time.monotonic() + seconds
@@ -408,6 +429,7 @@ def main(program, folder):
         browser.open(next(api for api in kitchen.apis.values() if answers(api)))
         browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live' && document.querySelector('.device') !== null")
         check_operator_actions(browser, kitchen)
+        check_override(browser, kitchen, folder)
         check_incident(browser, kitchen, folder)
         assert not browser.faults, browser.faults
         # Check this limit last: a slow machine can exceed it, and this must not hide other failures.

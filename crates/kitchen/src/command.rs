@@ -24,10 +24,17 @@ pub struct Entry {
     pub wall: u64,
     /// Epoch of the tenure in which the command was proposed. None for requests from clients and operators.
     pub epoch: Option<Epoch>,
-    /// API caller and stated reason. Used only for the audit log.
+    /// API caller and stated reason. Used for the audit log and, since rules version 4, to check ownership.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub asked: Option<AuditContext>,
     pub command: Command,
+}
+
+impl Entry {
+    /// Returns the API caller, or a caller named `actor` if the entry did not come through the API.
+    pub(crate) fn caller_or(&self, actor: &str) -> AuditContext {
+        self.asked.clone().unwrap_or_else(|| AuditContext { actor: actor.to_owned(), ..AuditContext::default() })
+    }
 }
 
 /// Maximum lead time that can be promised for an order: one day.

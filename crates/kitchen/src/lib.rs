@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 pub use backend::{assignment, feed};
 pub use devices::{ceiling, device, learned};
 pub use orders::{food_safety, order, pizza, placing};
-pub use people::{access, audit, incident};
+pub use people::{access, audit, holds, incident};
 pub use schedule::limit;
 pub use state::{invariants, rows, table};
 pub use work::{attempt, disputes, outbox};
@@ -42,6 +42,7 @@ pub use brigade_types::{ids, report, vocabulary};
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
 pub use event::Event;
+pub use holds::{Hold, HoldTarget};
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
 pub use in_charge::InCharge;
 pub use incident::{Decision, Incident, Question};
@@ -191,6 +192,7 @@ pub struct Kitchen {
     escalations: Table<u64, Escalation>,
     feed: Feed,
     tokens: Tokens,
+    holds: Table<HoldTarget, Vec<Hold>>,
     scratch: Scratch,
 }
 
@@ -210,6 +212,7 @@ impl PartialEq for Kitchen {
             && self.escalations == other.escalations
             && self.feed == other.feed
             && self.tokens == other.tokens
+            && self.holds == other.holds
     }
 }
 
@@ -223,7 +226,7 @@ impl Kitchen {
         self.meta.index = index;
         self.scratch = Scratch::default();
         let reply = match self.check_epoch(entry) {
-            Ok(()) => self.execute(&entry.command, archive).unwrap_or_else(Reply::Refused),
+            Ok(()) => self.execute(entry, archive).unwrap_or_else(Reply::Refused),
             Err(refusal) => Reply::Refused(refusal),
         };
         if let Some(asked) = &entry.asked {
@@ -236,16 +239,18 @@ impl Kitchen {
         Applied { reply, events: scratch.events, rows, archive: scratch.archive }
     }
 
-    fn execute(&mut self, command: &Command, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        match command {
+    fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Refusal> {
+        match &entry.command {
             Command::PlaceOrder(new) => self.place_order(new, archive),
             Command::CancelOrder { order, reason } => self.cancel_order(order, reason, archive),
             Command::CollectOrder { order } => self.collect_order(order, archive),
             Command::PutRecipe { recipe } => self.put_recipe(recipe),
             Command::Configure { settings } => self.configure(settings),
             Command::Drain { draining } => self.drain(*draining),
-            Command::HoldZone { zone, held, actor: _ } => self.hold_zone(zone, *held),
-            Command::DirectDevice { device, directive, actor } => self.direct_device(device, *directive, actor),
+            Command::HoldZone { zone, held, actor } => self.hold_zone(zone, *held, &entry.caller_or(actor)),
+            Command::DirectDevice { device, directive, actor } => {
+                self.direct_device(device, *directive, actor, &entry.caller_or(actor))
+            }
             Command::DecideIncident { incident, decision, actor, reason } => {
                 self.decide_incident(*incident, decision, actor, reason)
             }
@@ -296,15 +301,6 @@ impl Kitchen {
     fn drain(&mut self, draining: bool) -> Result<Reply, Refusal> {
         self.meta.draining = draining;
         Ok(Reply::Done)
-    }
-
-    fn hold_zone(&mut self, zone: &str, held: bool) -> Result<Reply, Refusal> {
-        if zone.len() > 48 {
-            return Err(Refusal::Invalid { what: "a zone's name has at most 48 bytes".to_owned() });
-        }
-        let changed =
-            if held { self.meta.held_zones.insert(zone.to_owned()) } else { self.meta.held_zones.remove(zone) };
-        Ok(if changed { Reply::Done } else { Reply::Unchanged })
     }
 
     /// Returns the replicated time of the last entry.

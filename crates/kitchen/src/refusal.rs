@@ -50,6 +50,9 @@ pub enum Refusal {
         /// Suggestion for the caller.
         hint: String,
     },
+    /// The request would end another person's hold or maintenance.
+    #[error("{target} is held by \"{}\": ask them to resume it, or name each owner as an override and give a reason", .owners.join("\" and \""))]
+    HeldByOther { target: String, owners: Vec<String> },
     /// The device now declares a different kind than when it was adopted.
     #[error(
         "device {device} was adopted as {adopted} and now says {claimed}: retire it first, or give the new one an id of its own"

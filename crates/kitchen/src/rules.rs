@@ -29,8 +29,10 @@ impl Rules {
     pub const RETENTION: Self = Self(2);
     /// When in doubt, food is discarded. Adds measured times, a limit on baking times, disputed oven slots, and the `shop` role.
     pub const SAFE_FOOD: Self = Self(3);
+    /// Holds, maintenance and local orders have owners. The audit log has sections, and `.` and `..` are refused as IDs.
+    pub const OWNED_HOLDS: Self = Self(4);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self::SAFE_FOOD;
+    pub const NEWEST: Self = Self::OWNED_HOLDS;
 }
 
 impl Default for Rules {

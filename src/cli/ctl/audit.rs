@@ -134,7 +134,9 @@ fn list(records: &[Value]) -> String {
 
 fn row(record: &Value) -> [String; 7] {
     let said = ["/detail", "/reason", "/refusal"].map(|part| text(record, part));
-    let said: Vec<String> = said.into_iter().filter(|part| part != "-" && !part.is_empty()).collect();
+    let mut said: Vec<String> = said.into_iter().filter(|part| part != "-" && !part.is_empty()).collect();
+    let owners = record["overrides"].as_array().into_iter().flatten();
+    said.extend(owners.map(|owner| format!("overrides \"{}\"", text(owner, ""))));
     let role = record["role"].as_str().unwrap_or("none");
     let of = |name: &str| text(record, name);
     [of("/at"), of("/actor"), role.to_owned(), of("/action"), of("/object"), of("/outcome"), said.join("; ")]

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::enrol;
 use super::orders::escape;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, items, span, text};
+use super::{Failure, Out, Session, holds, items, span, text};
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum Devices {
@@ -29,6 +29,7 @@ pub enum Devices {
         id: String,
     },
     /// Pause a device, but keep its heat on.
+    #[command(after_help = holds::WARNING)]
     Hold {
         /// Device ID.
         id: String,
@@ -37,8 +38,11 @@ pub enum Devices {
     Resume {
         /// Device ID.
         id: String,
+        #[command(flatten)]
+        owners: holds::Override,
     },
     /// Mark a device as under maintenance.
+    #[command(after_help = holds::WARNING)]
     Maintenance {
         /// Device ID.
         id: String,
@@ -54,6 +58,8 @@ pub enum Devices {
     Retire {
         /// Device ID.
         id: String,
+        #[command(flatten)]
+        owners: holds::Override,
     },
     /// Switch off an oven, and discard and remake its pizzas.
     HeatOff {
@@ -70,7 +76,7 @@ pub enum Devices {
 }
 
 pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<(), Failure> {
-    let (id, word) = match devices {
+    let (id, word, body) = match devices {
         Devices::List => {
             let answer = session.client.get("/v1/devices").await?;
             return session.print(out, &answer, list);
@@ -79,19 +85,19 @@ pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<()
             let answer = session.client.get(&format!("/v1/devices/{}", escape(&id))).await?;
             return session.print(out, &answer, describe);
         }
-        Devices::Adopt { id } => (id, "adopt"),
-        Devices::Drain { id } => (id, "drain"),
-        Devices::Hold { id } => (id, "hold"),
-        Devices::Resume { id } => (id, "resume"),
-        Devices::Maintenance { id } => (id, "maintenance"),
-        Devices::Release { id } => (id, "release"),
-        Devices::Retire { id } => (id, "retire"),
-        Devices::HeatOff { id } => (id, "heat-off"),
+        Devices::Adopt { id } => (id, "adopt", json!({})),
+        Devices::Drain { id } => (id, "drain", json!({})),
+        Devices::Hold { id } => (id, "hold", json!({})),
+        Devices::Resume { id, owners } => (id, "resume", owners.to_body()),
+        Devices::Maintenance { id } => (id, "maintenance", json!({})),
+        Devices::Release { id } => (id, "release", json!({})),
+        Devices::Retire { id, owners } => (id, "retire", owners.to_body()),
+        Devices::HeatOff { id } => (id, "heat-off", json!({})),
         Devices::Enrol(what) => return enrol::enrol(session, &what, out),
         Devices::Unenrol(what) => return enrol::unenrol(session, &what, out),
     };
     let path = format!("/v1/devices/{}/{word}", escape(&id));
-    let answer = session.client.send(Method::POST, &path, json!({})).await?;
+    let answer = session.client.send(Method::POST, &path, body).await?;
     session.print(out, &answer, describe)
 }
 
@@ -108,9 +114,13 @@ fn list(answer: &Value) -> String {
             holds.join(" "),
             done,
             text(d, "/errors"),
+            holds::join(holds::list(d).map(|hold| text(hold, "/owner"))),
         ]
     };
-    table(["DEVICE", "KIND", "STATE", "ZONE", "HOLDS", "DONE/FAILED", "ERRORS"], items(answer).iter().map(row))
+    table(
+        ["DEVICE", "KIND", "STATE", "ZONE", "HOLDS", "DONE/FAILED", "ERRORS", "HELD BY"],
+        items(answer).iter().map(row),
+    )
 }
 
 fn describe(d: &Value) -> String {
@@ -122,6 +132,7 @@ fn describe(d: &Value) -> String {
         ("life", text(d, "/life")),
         ("mode", format!("{}, {}", text(d, "/mode"), text(d, "/condition"))),
         ("held", text(d, "/held")),
+        ("held by", holds::join(holds::list(d).map(holds::describe))),
         ("zone", text(d, "/zone")),
         ("actions", text(d, "/actions")),
         ("errors", text(d, "/errors")),
@@ -130,7 +141,11 @@ fn describe(d: &Value) -> String {
     ]);
     let lanes = d["lanes"].as_array().map_or(&[][..], Vec::as_slice);
     let row = |l: &Value| [text(l, "/lane"), text(l, "/content"), text(l, "/attempts"), text(l, "/incident")];
-    format!("{head}\n{}", table(["LANE", "HOLDS", "ATTEMPTS", "INCIDENT"], lanes.iter().map(row)))
+    format!(
+        "{head}{}\n{}",
+        holds::warn_if_held(d),
+        table(["LANE", "HOLDS", "ATTEMPTS", "INCIDENT"], lanes.iter().map(row))
+    )
 }
 
 fn quarantine(d: &Value) -> String {

@@ -131,6 +131,7 @@ fn hint(word: &str) -> Option<&'static str> {
         "forbidden" => Some(
             "an admin can list all tokens and their roles with brigade ctl tokens list; docs/operate/access.md explains the roles",
         ),
+        "held-by-other" => Some("make sure that nobody is at the machine, then add --override 'OWNER' --reason TEXT"),
         "unknown-token" => Some("brigade ctl tokens list"),
         "last-admin" => Some("brigade ctl tokens add --role admin --name NAME"),
         "no-quorum" | "no-leader" | "quorum-at-risk" | "nobody-else" => {

@@ -19,6 +19,7 @@ mod events;
 mod explain;
 mod failure;
 mod food_safety;
+mod holds;
 mod incidents;
 mod orders;
 mod recipes;
@@ -76,6 +77,16 @@ pub enum Action {
     Drain(drain::Drain),
     /// Accept orders again.
     Undrain,
+    /// Pause all devices in the kitchen or in one zone.
+    #[command(after_help = holds::WARNING)]
+    Hold(holds::Zone),
+    /// End your hold on the kitchen or on one zone.
+    Resume {
+        #[command(flatten)]
+        zone: holds::Zone,
+        #[command(flatten)]
+        owners: holds::Override,
+    },
     /// Manage orders: list, show, place, cancel, collect, remake.
     #[command(subcommand)]
     Orders(orders::Orders),
@@ -153,6 +164,8 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Status => status::run(&session, out).await,
         Action::Drain(drain) => drain::drain(&session, drain, out).await,
         Action::Undrain => drain::undrain(&session, out).await,
+        Action::Hold(zone) => holds::hold(&session, zone, out).await,
+        Action::Resume { zone, owners } => holds::resume(&session, zone, &owners, out).await,
         Action::Orders(orders) => orders::run(&session, orders, out).await,
         Action::Quote(quote) => explain::quote(&session, quote, out).await,
         Action::Explain(explain) => explain::run(&session, explain, out).await,

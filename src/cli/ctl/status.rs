@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::table::pairs;
-use super::{Failure, Out, Session, alarm, span, text};
+use super::{Failure, Out, Session, alarm, holds, span, text};
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     let answer = session.client.get("/v1/kitchen").await?;
@@ -64,9 +64,6 @@ fn show(k: &Value) -> String {
     };
     let states = k["pizzas"].as_object().into_iter().flatten().map(|(state, count)| format!("{count} {state}"));
     let states = states.collect::<Vec<_>>().join(", ");
-    let held = k["held_zones"].as_array().map_or(&[][..], Vec::as_slice);
-    let held: Vec<&str> =
-        held.iter().filter_map(Value::as_str).map(|z| if z.is_empty() { "the whole kitchen" } else { z }).collect();
     pairs(&[
         ("kitchen", text(k, "/kitchen")),
         ("status", text(k, "/status")),
@@ -80,7 +77,7 @@ fn show(k: &Value) -> String {
         ("limit", limit),
         ("rate", rate(k)),
         ("backend", backend(k)),
-        ("held", if held.is_empty() { "-".to_owned() } else { held.join(", ") }),
+        ("held", holds::describe_zones(k)),
         ("draining", text(k, "/draining")),
         ("incidents", format!("{} open", k["open_incidents"])),
     ])

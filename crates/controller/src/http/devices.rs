@@ -10,6 +10,7 @@ use brigade_protocol::Id as IdText;
 use super::Api;
 use super::answer::Answer;
 use super::extract::{Consistency, Id, MaybeJson, Plain, Query};
+use super::overrides::OverrideBody;
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::Items;
@@ -76,7 +77,7 @@ pub async fn show(
 
 /// Generates one route per operator action.
 macro_rules! directives {
-    ($($(#[$doc:meta])* $name:ident = $path:literal $operation:literal $directive:ident;)*) => { $(
+    ($($(#[$doc:meta])* $name:ident = $path:literal $operation:literal $directive:ident $body:ident $($problem:ident)?;)*) => { $(
         $(#[$doc])*
         #[utoipa::path(
             post,
@@ -84,52 +85,58 @@ macro_rules! directives {
             operation_id = $operation,
             tag = "devices",
             params(("id" = IdText, Path, description = "Device ID.")),
-            request_body = Option<Word>,
+            request_body = Option<$body>,
             responses((status = 200, body = DeviceView)),
-            extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::DeviceState, Kind::RulesTooOld]))),
+            extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::DeviceState, Kind::RulesTooOld $(, Kind::$problem)?]))),
         )]
         pub async fn $name(
             State(api): State<Api>,
             requester: Requester,
             Id(id): Id<DeviceId>,
-            MaybeJson(said): MaybeJson<Word>,
+            MaybeJson(said): MaybeJson<$body>,
         ) -> Result<Answer<DeviceView>, Problem> {
-            direct(&api, &requester, id, &said, Directive::$directive).await
+            direct(&api, &requester, id, said, Directive::$directive).await
         }
     )* };
 }
 
 directives! {
     /// `POST /v1/devices/{id}/adopt`: accepts a new device into the kitchen.
-    adopt = "/v1/devices/{id}/adopt" "adopt_device" Adopt;
+    adopt = "/v1/devices/{id}/adopt" "adopt_device" Adopt Word;
     /// `POST /v1/devices/{id}/drain`: lets a device finish its current work and assigns it no new work.
-    drain = "/v1/devices/{id}/drain" "drain_device" Drain;
+    drain = "/v1/devices/{id}/drain" "drain_device" Drain Word;
     /// `POST /v1/devices/{id}/hold`: pauses a device until it is resumed.
-    hold = "/v1/devices/{id}/hold" "hold_device" Hold;
+    ///
+    /// The caller owns the hold. A hold is not lock-out/tag-out. The emergency stop is hard-wired.
+    hold = "/v1/devices/{id}/hold" "hold_device" Hold Word;
     /// `POST /v1/devices/{id}/resume`: returns a device to service after a hold, drain or maintenance.
-    resume = "/v1/devices/{id}/resume" "resume_device" Resume;
+    ///
+    /// Without `override`, only the caller's own hold ends. The device stays out of service until `holds` is empty.
+    resume = "/v1/devices/{id}/resume" "resume_device" Resume OverrideBody HeldByOther;
     /// `POST /v1/devices/{id}/maintenance`: takes a device out of service for maintenance.
-    maintenance = "/v1/devices/{id}/maintenance" "maintain_device" Maintain;
+    ///
+    /// The caller owns the maintenance. It is not lock-out/tag-out. The emergency stop is hard-wired.
+    maintenance = "/v1/devices/{id}/maintenance" "maintain_device" Maintain Word;
     /// `POST /v1/devices/{id}/release`: ends a device's quarantine.
     ///
     /// The device returns to service after a self-test and a trial task.
-    release = "/v1/devices/{id}/release" "release_device" Release;
+    release = "/v1/devices/{id}/release" "release_device" Release Word;
     /// `POST /v1/devices/{id}/retire`: removes a device from the kitchen permanently.
-    retire = "/v1/devices/{id}/retire" "retire_device" Retire;
+    retire = "/v1/devices/{id}/retire" "retire_device" Retire OverrideBody HeldByOther;
     /// `POST /v1/devices/{id}/heat-off`: switches off an oven.
     ///
     /// The pizzas in it are discarded and remade.
-    heat_off = "/v1/devices/{id}/heat-off" "switch_heat_off" HeatOff;
+    heat_off = "/v1/devices/{id}/heat-off" "switch_heat_off" HeatOff Word;
 }
 
 async fn direct(
     api: &Api,
     requester: &Requester,
     id: DeviceId,
-    said: &Word,
+    said: impl Into<OverrideBody>,
     directive: Directive,
 ) -> Result<Answer<DeviceView>, Problem> {
-    let asked = requester.audit_context(said)?;
+    let asked = said.into().into_context(api, requester)?;
     let actor = asked.signature();
     api.write(asked, Command::DirectDevice { device: id.clone(), directive, actor }).await?;
     let seen = api.read_now(|kitchen, now| kitchen.device(&id).map(|d| DeviceView::of(d, kitchen, now)));

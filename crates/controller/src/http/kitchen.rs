@@ -4,12 +4,14 @@ use axum::extract::State;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use brigade_kitchen::{Command, Kitchen, Millis};
+use brigade_kitchen::{Command, Kitchen, Millis, Role};
 
 use super::Api;
+use super::access::Caller;
 use super::answer::Answer;
 use super::extract::{MaybeJson, Plain, Query, at_most};
-use super::problems::Problem;
+use super::overrides::OverrideBody;
+use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::kitchen::{Backlog, KitchenView, StatisticsView};
 
@@ -22,9 +24,18 @@ use super::views::kitchen::{Backlog, KitchenView, StatisticsView};
     params(Plain),
     responses((status = 200, body = KitchenView)),
 )]
-pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<KitchenView>, Problem> {
+pub async fn show(
+    State(api): State<Api>,
+    caller: Caller,
+    Query(query): Query<Plain>,
+) -> Result<Answer<KitchenView>, Problem> {
     let read = api.read(query.consistency, |kitchen, now| view(&api, kitchen, now));
-    Ok(read.await?.map(with_limit))
+    let mut answer = read.await?.map(with_limit);
+    // Shops must not see the names of staff.
+    if caller.role() == Some(Role::Shop) {
+        answer.body.holds.clear();
+    }
+    Ok(answer)
 }
 
 fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
@@ -103,9 +114,15 @@ pub struct ZoneBody {
     #[serde(default)]
     #[schema(max_length = 200)]
     reason: Option<String>,
+    /// Owners of other people's holds to end, exactly as shown in `holds`. Requires a reason. Only for resuming.
+    #[serde(default, rename = "override")]
+    #[schema(max_items = 8)]
+    overrides: Vec<String>,
 }
 
 /// `POST /v1/kitchen/hold`: stops all devices in a zone, or in the whole kitchen.
+///
+/// The caller owns the hold. A hold is not lock-out/tag-out. The emergency stop is hard-wired.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/hold",
@@ -123,6 +140,8 @@ pub async fn hold(
 }
 
 /// `POST /v1/kitchen/resume`: releases the hold on a zone, or on the whole kitchen.
+///
+/// Without `override`, only the caller's own hold ends. Resuming the kitchen does not end holds on zones or devices.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/resume",
@@ -130,6 +149,7 @@ pub async fn hold(
     tag = "kitchen",
     request_body = Option<ZoneBody>,
     responses((status = 200, body = KitchenView)),
+    extensions(("x-problems" = json!([Kind::HeldByOther]))),
 )]
 pub async fn resume(
     State(api): State<Api>,
@@ -145,9 +165,12 @@ async fn set_held(
     body: ZoneBody,
     held: bool,
 ) -> Result<Answer<KitchenView>, Problem> {
-    let said = Word { actor: body.actor, reason: body.reason };
-    let asked = requester.audit_context(&said)?;
-    let zone = at_most("zone", body.zone, 48)?;
+    let ZoneBody { zone, actor, reason, overrides } = body;
+    if held && !overrides.is_empty() {
+        return Err(Problem::new(Kind::Invalid, "override is only for resuming: remove it to add your own hold"));
+    }
+    let asked = OverrideBody { actor, reason, overrides }.into_context(api, requester)?;
+    let zone = at_most("zone", zone, 48)?;
     let actor = asked.signature();
     api.write(asked, Command::HoldZone { zone, held, actor }).await?;
     Ok(show_here(api))

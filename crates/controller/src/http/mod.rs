@@ -30,6 +30,7 @@ mod logs;
 mod metrics;
 mod orders;
 mod origin;
+mod overrides;
 mod page;
 mod pizzas;
 pub mod problems;

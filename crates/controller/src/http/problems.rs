@@ -57,6 +57,8 @@ problems! {
     NothingToRemake = 409 "nothing-to-remake" "Pizza can't be remade",
     /// The device's current state does not allow this operation. `state` contains that state.
     DeviceState = 409 "device-state" "Invalid device state",
+    /// The request would end another person's hold or maintenance. `owners` lists the names to send as `override`, with a reason.
+    HeldByOther = 409 "held-by-other" "Held by another person",
     /// The device was adopted as a different kind of device.
     KindChanged = 409 "kind-changed" "Device kind changed",
     /// The request's epoch is stale: another node is in charge.
@@ -172,6 +174,7 @@ impl From<Refusal> for Problem {
             Refusal::DeviceState { device, state, hint: _ } => {
                 of(Kind::DeviceState).with("device", device.as_str()).with("state", state)
             }
+            Refusal::HeldByOther { owners, target: _ } => of(Kind::HeldByOther).with("owners", owners),
             Refusal::KindChanged { device, .. } => of(Kind::KindChanged).with("device", device.as_str()),
             Refusal::Draining => of(Kind::KitchenDraining).retry_after(30),
             Refusal::CapacityExceeded { open, max } => {

@@ -82,7 +82,7 @@ impl Requester {
             actor: self.caller.actor(actor.as_deref()),
             role: self.caller.token_role(),
             reason: at_most("reason", reason, REASON_LENGTH_MAX)?,
-            change: String::new(),
+            ..AuditContext::default()
         })
     }
 }

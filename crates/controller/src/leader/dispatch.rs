@@ -112,7 +112,12 @@ pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<Al
     let (now, idx) = (&kitchen.meta().held_zones, kitchen.meta().index);
     let said = std::mem::replace(&mut memory.held_zones, now.clone());
     let held = now.difference(&said).map(|zone| (zone, ZoneOp::Hold));
-    let resumed = said.difference(now).map(|zone| (zone, ZoneOp::Resume));
+    // A resume would also release devices that another hold still covers. In that case, only the leases announce the change.
+    let is_free = |zone: &&String| {
+        let mut devices = kitchen.devices().filter(|device| zone.is_empty() || device.facts.zone == **zone);
+        !devices.any(|device| kitchen.is_held(&device.id))
+    };
+    let resumed = said.difference(now).filter(is_free).map(|zone| (zone, ZoneOp::Resume));
     let mut changed = Vec::new();
     for (zone, op) in held.chain(resumed).filter(|(zone, _)| zone.is_empty() || zone.parse::<protocol::Id>().is_ok()) {
         let id = next_question(kitchen, memory);

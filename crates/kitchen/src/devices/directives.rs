@@ -5,15 +5,27 @@ use crate::device::{Device, Recovery, Standing};
 use crate::ids::DeviceId;
 use crate::outbox::Op;
 use crate::refusal::Refusal;
-use crate::{Action, Kitchen};
+use crate::{Action, AuditContext, HoldTarget, Kitchen, Rules};
 
 impl Kitchen {
-    pub(crate) fn direct_device(&mut self, id: &DeviceId, directive: Directive, actor: &str) -> Result<Reply, Refusal> {
+    pub(crate) fn direct_device(
+        &mut self,
+        id: &DeviceId,
+        directive: Directive,
+        actor: &str,
+        caller: &AuditContext,
+    ) -> Result<Reply, Refusal> {
         let Some(device) = self.devices.get(id) else {
             return Err(Refusal::UnknownDevice { device: id.clone() });
         };
-        check(device, directive)?;
+        check(device, directive, self.rules())?;
         let before = device.clone();
+        let target = HoldTarget::Device(id.clone());
+        if directive == Directive::Resume && self.leave_shared_hold(&target, caller) {
+            self.device_changed(id, &format!("{actor} ended their hold, but others remain"));
+            return Ok(Reply::Done);
+        }
+        let owners_changed = self.update_owners(&target, directive, caller)?;
         mark(self.devices.get_mut(id).expect("it was looked up above"), directive);
         match directive {
             Directive::Release => self.end_quarantine(id),
@@ -26,7 +38,7 @@ impl Kitchen {
             Directive::Adopt | Directive::Drain | Directive::Hold | Directive::Resume => {}
         }
         let after = self.devices.get(id).expect("it was looked up above");
-        if *after == before {
+        if *after == before && !owners_changed {
             return Ok(Reply::Unchanged);
         }
         match (before.held, after.held) {
@@ -36,6 +48,34 @@ impl Kitchen {
         }
         self.device_changed(id, &format!("{actor} said so"));
         Ok(Reply::Done)
+    }
+
+    /// Adds or ends holds as the directive requires. Returns true if they have changed.
+    fn update_owners(
+        &mut self,
+        target: &HoldTarget,
+        directive: Directive,
+        caller: &AuditContext,
+    ) -> Result<bool, Refusal> {
+        match directive {
+            Directive::Hold | Directive::Maintain => self.add_hold(target, caller),
+            // A retired device gets a new record, without a hold, when it announces itself again.
+            Directive::Resume | Directive::Retire => Ok(self.end_holds(target, caller)? == Reply::Done),
+            Directive::Adopt | Directive::Drain | Directive::Release | Directive::HeatOff => Ok(false),
+        }
+    }
+
+    /// Keeps a device on hold if it declares a new zone while a person holds its current one.
+    pub(super) fn keep_zone_hold(&mut self, id: &DeviceId, new_zone: &str) {
+        let Some(device) = self.devices.get(id).filter(|device| device.facts.zone != new_zone) else { return };
+        let zone = HoldTarget::Zone(device.facts.zone.clone());
+        // A hold on the whole kitchen also covers the new zone.
+        if device.facts.zone.is_empty() || self.holds_on(&zone).is_empty() {
+            return;
+        }
+        self.copy_holds(&zone, HoldTarget::Device(id.clone()));
+        self.devices.get_mut(id).expect("it was looked up above").held = true;
+        self.device_changed(id, &format!("it left {zone} during a hold"));
     }
 
     fn instruct_device(&mut self, id: &DeviceId, op: Op) {
@@ -63,7 +103,7 @@ fn mark(device: &mut Device, directive: Directive) {
 }
 
 /// Rejects a directive that is invalid in the device's current state.
-fn check(device: &Device, directive: Directive) -> Result<(), Refusal> {
+fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Refusal> {
     let gone = matches!(device.life, Life::Lost | Life::Stuck);
     let idle = device.lanes.values().all(|l| l.busy.is_empty());
     let hint = match directive {
@@ -71,6 +111,10 @@ fn check(device: &Device, directive: Directive) -> Result<(), Refusal> {
             "only a pending device is adopted; use resume"
         }
         Directive::Retire | Directive::Maintain if !idle && !gone => "it is at work: drain it first",
+        // A draining device may move again.
+        Directive::Drain if device.standing == Standing::Maintenance && rules >= Rules::OWNED_HOLDS => {
+            "draining would end its maintenance: resume it first"
+        }
         Directive::Release if device.quarantine.is_none() => "it is not in quarantine",
         Directive::HeatOff if !device.facts.can(Action::Bake) => "only an oven has heat to switch off",
         Directive::HeatOff if device.life == Life::Lost => "it can't be reached: switch it off by hand",

@@ -24,6 +24,7 @@ impl Kitchen {
                 Err(Refusal::KindChanged { device: id.clone(), adopted, claimed })
             }
             Some(known) if known.standing != Standing::Retired => {
+                self.keep_zone_hold(id, &facts.zone);
                 let device = self.devices.get_mut(id).expect("it was looked up above");
                 for lane in &facts.lanes {
                     device.lanes.entry(*lane).or_default();

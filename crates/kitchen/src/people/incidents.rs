@@ -169,9 +169,7 @@ impl Kitchen {
             (Question::ItemFails { pizza, .. }, Decision::Retry) => self.retry_item(*pizza),
             (Question::ItemFails { order, .. }, Decision::GiveUp) => self.fail_order(&order.clone()),
             (Question::TwinDevices { device }, Decision::Resolved) => self.end_quarantine(device),
-            (Question::EmergencyStop { zone, .. }, Decision::Resolved) => {
-                self.meta.held_zones.remove(zone);
-            }
+            (Question::EmergencyStop { zone, .. }, Decision::Resolved) => self.release_unowned_zone(zone),
             // The other decisions that `check_decision` accepts need no further action.
             _ => {}
         }

@@ -1,9 +1,11 @@
-//! Manages incidents, API tokens and the audit log.
+//! Manages incidents, holds, API tokens and the audit log.
 
 pub mod access;
 pub mod audit;
+pub mod holds;
 pub mod incident;
 mod incidents;
+mod zones;
 
 use crate::TokenId;
 use crate::table::{Table, owns_rows};

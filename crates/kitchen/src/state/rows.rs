@@ -85,10 +85,11 @@ enum RowKey {
     Escalation,
     Feed,
     Token,
+    Hold,
 }
 
 impl RowKey {
-    const ALL: [Self; 13] = [
+    const ALL: [Self; 14] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -102,6 +103,7 @@ impl RowKey {
         Self::Escalation,
         Self::Feed,
         Self::Token,
+        Self::Hold,
     ];
 
     fn byte(self) -> u8 {
@@ -119,6 +121,7 @@ impl RowKey {
             Self::Escalation => b'e',
             Self::Feed => b'f',
             Self::Token => b't',
+            Self::Hold => b'h',
         }
     }
 }
@@ -183,6 +186,7 @@ macro_rules! each_table {
         $do!(Escalation, escalations);
         $do!(Feed, feed);
         $do!(Token, tokens);
+        $do!(Hold, holds);
     };
 }
 

@@ -11,6 +11,7 @@ mod devices;
 mod drive;
 mod food_safety;
 mod golden;
+mod holds;
 mod late_reports;
 mod line;
 mod model;

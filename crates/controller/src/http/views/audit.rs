@@ -40,6 +40,8 @@ pub struct AuditView {
     pub detail: String,
     /// Reason supplied by the caller, or an empty string.
     pub reason: String,
+    /// Owners whose holds the caller asked to end.
+    pub overrides: Vec<String>,
     /// Outcome of the request.
     #[schema(value_type = AuditOutcomeWord)]
     pub outcome: String,
@@ -59,6 +61,7 @@ impl AuditView {
             object: record.object,
             detail: record.detail,
             reason: record.asked.reason,
+            overrides: record.asked.overrides,
             outcome: word(&record.outcome),
             refusal: Some(record.refusal).filter(|refusal| !refusal.is_empty()),
         }

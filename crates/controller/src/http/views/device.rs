@@ -4,8 +4,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_kitchen::device::{LaneState, Quarantine, Recovery};
-use brigade_kitchen::{Content, Device, Kitchen, Lane, Millis};
+use brigade_kitchen::{Content, Device, HoldTarget, Kitchen, Lane, Millis};
 
+use super::hold::HoldView;
 use super::time::until;
 use super::word;
 use super::words::{
@@ -33,6 +34,8 @@ pub struct DeviceView {
     pub life: String,
     /// Whether the device is on hold, either individually or as part of its zone.
     pub held: bool,
+    /// People who have put this device on hold or into maintenance. `/v1/kitchen` lists the holds on zones.
+    pub holds: Vec<HoldView>,
     /// The device's zone in the kitchen.
     pub zone: String,
     /// Model name from the manufacturer.
@@ -106,6 +109,7 @@ impl DeviceView {
             standing: word(&device.standing),
             life: word(&device.life),
             held: kitchen.is_held(&device.id),
+            holds: HoldView::list(kitchen, &HoldTarget::Device(device.id.clone())),
             zone: device.facts.zone.clone(),
             model: device.facts.model.clone(),
             firmware: device.facts.firmware.clone(),

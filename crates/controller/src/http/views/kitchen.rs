@@ -7,8 +7,9 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::limit::{Line, Mix, lower_bound, steady_rate};
 use brigade_kitchen::status::Capacity;
-use brigade_kitchen::{Kitchen, Millis, PizzaState, Recipe, RecipeId};
+use brigade_kitchen::{HoldTarget, Kitchen, Millis, PizzaState, Recipe, RecipeId};
 
+use super::hold::HoldView;
 use super::time::{rfc3339, until};
 use super::word;
 use super::words::{BottleneckWord, KitchenStateWord};
@@ -31,6 +32,8 @@ pub struct KitchenView {
     pub devices_silent: bool,
     /// Zones that are on hold. An empty name stands for the whole kitchen.
     pub held_zones: Vec<String>,
+    /// People who have put a zone or the whole kitchen on hold. Always empty for the role `shop`.
+    pub holds: Vec<HoldView>,
     /// Controller node that is in charge of the devices.
     pub in_charge: Option<InChargeView>,
     /// Number of open orders.
@@ -187,6 +190,7 @@ impl KitchenView {
     pub fn of(name: &str, kitchen: &Kitchen, now: Millis) -> Self {
         let (meta, status) = (kitchen.meta(), kitchen.status());
         let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
+        let zones = meta.held_zones.iter().cloned().map(HoldTarget::Zone);
         let mut pizzas = BTreeMap::new();
         for pizza in kitchen.pizzas() {
             *pizzas.entry(word(&pizza.state)).or_insert(0) += 1;
@@ -204,6 +208,7 @@ impl KitchenView {
             },
             draining: meta.draining,
             held_zones: meta.held_zones.iter().cloned().collect(),
+            holds: zones.flat_map(|zone| HoldView::list(kitchen, &zone)).collect(),
             in_charge: kitchen.in_charge().map(|c| InChargeView {
                 node: c.node,
                 epoch: c.epoch.0,

@@ -9,6 +9,7 @@ pub mod cluster;
 pub mod device;
 pub mod event;
 pub mod history;
+pub mod hold;
 pub mod incident;
 pub mod kitchen;
 pub mod log;

@@ -1,0 +1,95 @@
+//! Records who has put a device, a zone or the kitchen on hold, or a device into maintenance. Since rules version 4.
+//!
+//! Each person has a separate hold, and work resumes only when the last one has ended. To end another person's hold, the caller
+//! must name its owner and give a reason. Holds from earlier rules versions have no owner, so any operator can end them.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{AuditContext, DeviceId, Kitchen, Refusal, Reply, Rules};
+
+/// Maximum number of holds on one device or zone. Callers choose their names freely, so the list needs a limit.
+pub const HOLDS_MAX: usize = 8;
+
+/// One person's hold or maintenance.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Hold {
+    /// Actor as in the audit log: the token's name, followed by the name that the caller gave.
+    pub owner: String,
+    pub reason: String,
+    /// Wall-clock time when the hold began, for display.
+    pub since_wall: u64,
+}
+
+/// The object of a hold.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum HoldTarget {
+    /// A zone. The empty name stands for the whole kitchen.
+    Zone(String),
+    Device(DeviceId),
+}
+
+impl fmt::Display for HoldTarget {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Zone(zone) if zone.is_empty() => f.write_str("the kitchen"),
+            Self::Zone(zone) => write!(f, "zone {zone}"),
+            Self::Device(device) => write!(f, "device {device}"),
+        }
+    }
+}
+
+impl Kitchen {
+    /// Returns the holds on a device or zone, oldest first.
+    pub fn holds_on(&self, target: &HoldTarget) -> &[Hold] {
+        self.holds.get(target).map_or(&[], Vec::as_slice)
+    }
+
+    /// Adds a hold for the caller, unless they already have one. Returns true if it was added.
+    pub(crate) fn add_hold(&mut self, target: &HoldTarget, caller: &AuditContext) -> Result<bool, Refusal> {
+        let mut holds = self.holds_on(target).to_vec();
+        if self.rules() < Rules::OWNED_HOLDS || holds.iter().any(|hold| hold.owner == caller.actor) {
+            return Ok(false);
+        }
+        if holds.len() >= HOLDS_MAX {
+            let what =
+                format!("{target} already has {HOLDS_MAX} holds, so yours was not added: ask an owner to end theirs");
+            return Err(Refusal::Invalid { what });
+        }
+        holds.push(Hold { owner: caller.actor.clone(), reason: caller.reason.clone(), since_wall: self.meta.wall });
+        self.holds.insert(target.clone(), holds);
+        Ok(true)
+    }
+
+    /// Ends only the caller's hold if other people also have one, and the caller overrides none. Returns true in that case.
+    pub(crate) fn leave_shared_hold(&mut self, target: &HoldTarget, caller: &AuditContext) -> bool {
+        let (own, others): (Vec<Hold>, Vec<Hold>) =
+            self.holds_on(target).iter().cloned().partition(|hold| hold.owner == caller.actor);
+        let leaves = !own.is_empty() && !others.is_empty() && caller.overrides.is_empty();
+        if leaves {
+            self.holds.insert(target.clone(), others);
+        }
+        leaves
+    }
+
+    /// Ends all holds. Fails unless the caller has named every other owner and given a reason.
+    pub(crate) fn end_holds(&mut self, target: &HoldTarget, caller: &AuditContext) -> Result<Reply, Refusal> {
+        let owners = self.holds_on(target).iter().map(|hold| hold.owner.clone());
+        let owners: Vec<String> = owners.filter(|owner| *owner != caller.actor).collect();
+        let has_reason = !caller.reason.trim().is_empty();
+        if !owners.iter().all(|owner| has_reason && caller.overrides.contains(owner)) {
+            return Err(Refusal::HeldByOther { target: target.to_string(), owners });
+        }
+        Ok(self.holds.remove(target).map_or(Reply::Unchanged, |_| Reply::Done))
+    }
+
+    /// Gives the owners of one target's holds a hold on another target as well.
+    pub(crate) fn copy_holds(&mut self, from: &HoldTarget, to: HoldTarget) {
+        let present = self.holds_on(&to);
+        let new = self.holds_on(from).iter().filter(|hold| present.iter().all(|other| other.owner != hold.owner));
+        let holds = present.iter().chain(new).take(HOLDS_MAX).cloned().collect();
+        self.holds.insert(to, holds);
+    }
+}

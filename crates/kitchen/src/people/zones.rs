@@ -1,0 +1,51 @@
+//! Holds and resumes zones. Both people and emergency stops can hold a zone. Since rules version 4, neither ends the other's hold.
+
+use crate::{AuditContext, HoldTarget, Kitchen, Question, Refusal, Reply, Rules};
+
+impl Kitchen {
+    pub(crate) fn hold_zone(&mut self, zone: &str, held: bool, caller: &AuditContext) -> Result<Reply, Refusal> {
+        if zone.len() > 48 {
+            return Err(Refusal::Invalid { what: "a zone's name has at most 48 bytes".to_owned() });
+        }
+        if !held {
+            return self.resume_zone(zone, caller);
+        }
+        let has_new_owner = self.add_hold(&HoldTarget::Zone(zone.to_owned()), caller)?;
+        let is_new = self.meta.held_zones.insert(zone.to_owned());
+        Ok(if is_new || has_new_owner { Reply::Done } else { Reply::Unchanged })
+    }
+
+    fn resume_zone(&mut self, zone: &str, caller: &AuditContext) -> Result<Reply, Refusal> {
+        let target = HoldTarget::Zone(zone.to_owned());
+        if !self.meta.held_zones.contains(zone) {
+            return Ok(Reply::Unchanged);
+        }
+        if self.leave_shared_hold(&target, caller) {
+            return Ok(Reply::Done);
+        }
+        let had_owner = self.end_holds(&target, caller)? == Reply::Done;
+        match self.find_emergency_stop(zone) {
+            None => self.release_unowned_zone(zone),
+            Some(_) if had_owner => {}
+            Some(incident) => {
+                let what = format!("an emergency stop holds {target}: reset it, then resolve incident {incident}");
+                return Err(Refusal::Invalid { what });
+            }
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Lets a zone work again, unless a person holds it.
+    pub(super) fn release_unowned_zone(&mut self, zone: &str) {
+        if self.holds_on(&HoldTarget::Zone(zone.to_owned())).is_empty() {
+            self.meta.held_zones.remove(zone);
+        }
+    }
+
+    /// Returns the ID of an open incident that keeps this zone on hold.
+    fn find_emergency_stop(&self, name: &str) -> Option<u64> {
+        let is_here = |question: &Question| matches!(question, Question::EmergencyStop { zone, .. } if zone == name);
+        let incident = self.incidents.open().find(|incident| is_here(&incident.question))?;
+        (self.rules() >= Rules::OWNED_HOLDS).then_some(incident.id)
+    }
+}

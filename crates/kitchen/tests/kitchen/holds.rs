@@ -1,0 +1,76 @@
+//! Tests that holds outlast emergency stops, reboots and restores. tests/http/holds.rs tests the requests of other people.
+
+use brigade_kitchen::holds::HOLDS_MAX;
+use brigade_kitchen::{Command, Directive, HoldTarget, Refusal, Reply, Rules};
+
+use crate::line::Line;
+
+fn set_hold(line: &mut Line, actor: &str, held: bool) -> Reply {
+    line.request(Command::HoldZone { zone: String::new(), held, actor: actor.to_owned() })
+}
+
+fn is_held(line: &Line) -> bool {
+    line.kitchen().meta().held_zones.contains("")
+}
+
+fn hold_and_press_emergency_stop() -> Line {
+    let mut line = Line::new(1, 1, 1, 0);
+    set_hold(&mut line, "ann", true);
+    line.device("b1").estop = true;
+    line.pass(1_000);
+    line
+}
+
+#[test]
+fn resolved_emergency_stop_keeps_persons_hold() {
+    let mut line = hold_and_press_emergency_stop();
+    line.answer_all();
+    assert!(line.questions().is_empty() && is_held(&line));
+    set_hold(&mut line, "ann", false);
+    assert!(!is_held(&line));
+    line.assert_sound();
+}
+
+#[test]
+fn resume_keeps_hold_of_emergency_stop() {
+    let mut line = hold_and_press_emergency_stop();
+    assert_eq!(set_hold(&mut line, "ann", false), Reply::Done);
+    assert!(matches!(set_hold(&mut line, "ann", false), Reply::Refused(_)) && is_held(&line));
+    line.answer_all();
+    assert!(!is_held(&line));
+}
+
+#[test]
+fn owner_survives_reboot_failover_and_restore() {
+    for directive in [Directive::Hold, Directive::Maintain] {
+        let mut line = Line::new(1, 1, 1, 0);
+        let device = line.known("b1").id.clone();
+        line.request(Command::DirectDevice { device: device.clone(), directive, actor: "ann".to_owned() });
+        line.order("o1", &["plain"]);
+        line.reboot("b1", 10_000);
+        line.take_charge(true);
+        line.pass(30_000);
+        assert_eq!(line.known("b1").successes_total, 0);
+        assert!(matches!(line.direct("b1", Directive::Resume), Reply::Refused(Refusal::HeldByOther { .. })));
+        line.assert_sound();
+        let restored = line.kitchen().clone().restored(2, 10_000).unwrap();
+        assert_eq!(restored.holds_on(&HoldTarget::Device(device))[0].owner, "ann");
+    }
+}
+
+#[test]
+fn hold_from_before_upgrade_has_no_owner() {
+    let mut line = Line::under(Rules::SAFE_FOOD);
+    set_hold(&mut line, "ann", true);
+    line.tenure(Command::RaiseRules { to: Rules::OWNED_HOLDS });
+    assert!(is_held(&line));
+    set_hold(&mut line, "bob", false);
+    assert!(!is_held(&line));
+}
+
+#[test]
+fn holds_beyond_limit_are_refused() {
+    let mut line = Line::bare();
+    let added = (0..2 * HOLDS_MAX).filter(|n| set_hold(&mut line, &n.to_string(), true) == Reply::Done).count();
+    assert_eq!(added, HOLDS_MAX);
+}

@@ -1,0 +1,79 @@
+//! `brigade ctl hold` and `resume` stop and restart a zone or the kitchen. This module also formats the owners of holds.
+
+use clap::Args;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::table::pairs;
+use super::{Failure, Out, Session, text};
+
+/// Warning for the help and the output of every command that starts a hold or maintenance.
+pub const WARNING: &str = "Hold and maintenance are not lock-out/tag-out: isolate and lock a machine before you reach into it. \
+    The emergency stop is hard-wired and independent of Brigade.";
+
+#[derive(Clone, Debug, Args)]
+pub struct Zone {
+    /// Name of the zone. [default: the whole kitchen]
+    #[arg(long)]
+    zone: Option<String>,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct Override {
+    /// End this other owner's hold or maintenance; requires --reason; repeatable.
+    #[arg(long = "override", value_name = "OWNER")]
+    owners: Vec<String>,
+}
+
+impl Override {
+    /// Returns the request body. An empty list is omitted, because earlier releases reject the field.
+    pub fn to_body(&self) -> Value {
+        if self.owners.is_empty() { json!({}) } else { json!({ "override": self.owners }) }
+    }
+}
+
+pub async fn hold(session: &Session, zone: Zone, out: Out<'_>) -> Result<(), Failure> {
+    send(session, "/v1/kitchen/hold", zone, json!({}), out).await
+}
+
+pub async fn resume(session: &Session, zone: Zone, owners: &Override, out: Out<'_>) -> Result<(), Failure> {
+    send(session, "/v1/kitchen/resume", zone, owners.to_body(), out).await
+}
+
+async fn send(session: &Session, path: &str, zone: Zone, mut body: Value, out: Out<'_>) -> Result<(), Failure> {
+    body["zone"] = zone.zone.unwrap_or_default().into();
+    let kitchen = session.client.send(Method::POST, path, body).await?;
+    session.print(out, &kitchen, |k| {
+        pairs(&[("kitchen", text(k, "/kitchen")), ("held", describe_zones(k))]) + warn_if_held(k)
+    })
+}
+
+/// Returns a warning line if a person holds this device or kitchen.
+pub fn warn_if_held(view: &Value) -> &'static str {
+    if list(view).next().is_some() { "This is not lock-out/tag-out. The emergency stop is hard-wired.\n" } else { "" }
+}
+
+/// Returns the holds of a device or kitchen.
+pub fn list(view: &Value) -> impl Iterator<Item = &Value> {
+    view["holds"].as_array().into_iter().flatten()
+}
+
+/// Formats a hold, for example `"tablet: ann" since 2026-07-28T12:34:56.000Z (cleaning)`.
+pub fn describe(hold: &Value) -> String {
+    format!("\"{}\" since {} ({})", text(hold, "/owner"), text(hold, "/since"), text(hold, "/reason"))
+}
+
+/// Formats the zones that are on hold, each with its owners.
+pub fn describe_zones(kitchen: &Value) -> String {
+    let describe_zone = |zone: &Value| {
+        let name = if zone == "" { "the whole kitchen".to_owned() } else { text(zone, "") };
+        let owners: Vec<String> = list(kitchen).filter(|hold| hold["zone"] == *zone).map(describe).collect();
+        if owners.is_empty() { name } else { format!("{name} by {}", owners.join(" and ")) }
+    };
+    join(kitchen["held_zones"].as_array().into_iter().flatten().map(describe_zone))
+}
+
+/// Joins texts with commas, or returns `-` if there are none.
+pub fn join(texts: impl Iterator<Item = String>) -> String {
+    texts.reduce(|all, next| format!("{all}, {next}")).unwrap_or_else(|| "-".to_owned())
+}
