@@ -5,6 +5,7 @@ can occur in a healthy system. A request that matches the API's description must
 """
 
 import json
+import re
 
 import schemathesis
 
@@ -91,6 +92,9 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     name = name_of(case)
     word = type_of(response)
     if name == "follow_events" and b"limit is only allowed for polls" in response.content:
+        return
+    # The schemas do not express these rules, which apply to all IDs and texts.
+    if re.search(r'"\.\.?" is no|control character', response.content.decode().replace('\\"', '"')):
         return
     assert word not in FORM, f"{word}: {response.content[:300]}"
     is_rule = name in RULES or FRACTION in response.content.decode()

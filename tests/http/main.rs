@@ -6,6 +6,7 @@ mod cluster;
 mod ctl;
 mod description;
 mod doors;
+mod dot_ids;
 mod effects;
 mod errors;
 mod events;

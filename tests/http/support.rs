@@ -54,6 +54,11 @@ impl Kitchen {
 
     /// Starts a kitchen without a menu, with the given access options.
     pub async fn with_access(size: u64, access: access::Options) -> Self {
+        Self::under(Rules::NEWEST, size, access).await
+    }
+
+    /// Like `with_access`, but with the given rules version.
+    pub async fn under(rules: Rules, size: u64, access: access::Options) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let mut sockets = BTreeMap::new();
         for id in 1..=size {
@@ -77,7 +82,7 @@ impl Kitchen {
         }
         let kitchen = Self { members, _dir: dir };
         let leader = kitchen.leader().await;
-        let rules = Command::RaiseRules { to: Rules::NEWEST };
+        let rules = Command::RaiseRules { to: rules };
         kitchen.members[&leader].node.propose(rules, Some(Epoch(0))).await.unwrap();
         kitchen
     }

@@ -58,6 +58,7 @@ const NON_CONFIG_KEYS: [&str; 10] = [
 #[serde(deny_unknown_fields)]
 pub struct Config {
     /// The kitchen's name. It is also the name of the cluster, and part of every MQTT topic.
+    #[serde(deserialize_with = "protocol::Id::deserialize_strictly")]
     pub kitchen: protocol::Id,
     /// ID of this node. `nodes` must contain it.
     pub node: NodeId,

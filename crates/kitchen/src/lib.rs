@@ -276,6 +276,7 @@ impl Kitchen {
 
     fn put_recipe(&mut self, recipe: &Recipe) -> Result<Reply, Refusal> {
         recipe.check()?;
+        self.check_new_id(recipe.id.as_str())?;
         self.check_bake(recipe)?;
         let before = self.recipes.get(&recipe.id);
         let version = before.map_or(1, |r| r.version + 1);
@@ -290,12 +291,21 @@ impl Kitchen {
 
     fn configure(&mut self, settings: &Settings) -> Result<Reply, Refusal> {
         settings.check()?;
+        settings.shelves.keys().try_for_each(|shelf| self.check_new_id(shelf.as_str()))?;
         if self.settings() == settings {
             return Ok(Reply::Unchanged);
         }
         self.meta.lease_ms_max = self.meta.lease_ms_max.max(self.settings().lease_ms);
         self.settings.insert(0, settings.clone());
         Ok(Reply::Done)
+    }
+
+    /// Refuses `.` and `..`, which can arrive in JSON documents. Since rules version 4.
+    fn check_new_id(&self, id: &str) -> Result<(), Refusal> {
+        if ids::is_dot_segment(id) && self.rules() >= Rules::OWNED_HOLDS {
+            return Err(Refusal::Invalid { what: format!("\"{id}\" is not a valid ID: choose another") });
+        }
+        Ok(())
     }
 
     fn drain(&mut self, draining: bool) -> Result<Reply, Refusal> {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_types::ids::{BadId, ID_LENGTH_MAX, is_id};
+use brigade_types::ids::{BadId, ID_LENGTH_MAX, is_dot_segment, is_id};
 use brigade_types::{Action, DeviceId};
 
 /// An ID: 1 to 48 characters from the set `A-Z a-z 0-9 _ . : -`.
@@ -22,6 +22,15 @@ pub struct Id(Arc<str>);
 impl Id {
     pub fn as_str(&self) -> &str {
         &self.0
+    }
+
+    /// Deserializes any kind of ID as strictly as `parse` does. For configuration files.
+    pub fn deserialize_strictly<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+    where
+        D: serde::Deserializer<'de>,
+        T: FromStr<Err = BadId>,
+    {
+        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
     }
 }
 
@@ -36,10 +45,11 @@ impl FromStr for Id {
     }
 }
 
+/// Reads a stored ID. Unlike `parse`, this accepts `.` and `..`, so that one old order does not make a whole message unreadable.
 impl TryFrom<String> for Id {
     type Error = BadId;
     fn try_from(text: String) -> Result<Self, BadId> {
-        text.parse()
+        if is_dot_segment(&text) { Ok(Self(text.into())) } else { text.parse() }
     }
 }
 

@@ -2,6 +2,9 @@
 //!
 //! IDs that are visible outside the program consist of 1 to 48 characters from `A-Z a-z 0-9 _ . : -`. This crate never generates
 //! random IDs: callers supply them, and the kitchen derives its own from log indexes.
+//!
+//! `.` and `..` are not IDs, because they have a special meaning in URLs and file paths. Earlier releases accepted them, so they
+//! can still be deserialized. Check a deserialized ID with `is_id` before you create an object or a path from it.
 
 use std::fmt;
 use std::str::FromStr;
@@ -14,7 +17,7 @@ pub const ID_LENGTH_MAX: usize = 48;
 
 /// Error returned when parsing an invalid ID.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is no {what}: use 1 to {ID_LENGTH_MAX} characters of A-Z a-z 0-9 _ . : -")]
+#[error("{text:?} is no {what}: use 1 to {ID_LENGTH_MAX} characters of A-Z a-z 0-9 _ . : -, but not . or .. alone")]
 pub struct BadId {
     /// Expected kind of ID.
     pub what: &'static str,
@@ -22,10 +25,15 @@ pub struct BadId {
     pub text: String,
 }
 
-/// Returns true if `text` consists of 1 to 48 characters from `A-Z a-z 0-9 _ . : -`.
+/// Returns true if `text` consists of 1 to 48 characters from `A-Z a-z 0-9 _ . : -`, and is neither `.` nor `..`.
 pub fn is_id(text: &str) -> bool {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'.' | b':' | b'-');
-    (1..=ID_LENGTH_MAX).contains(&text.len()) && text.bytes().all(allowed)
+    (1..=ID_LENGTH_MAX).contains(&text.len()) && text.bytes().all(allowed) && !is_dot_segment(text)
+}
+
+/// Returns true for `.` and `..`, which are IDs only in data from earlier releases.
+pub fn is_dot_segment(text: &str) -> bool {
+    matches!(text, "." | "..")
 }
 
 fn bad_id(what: &'static str, text: &str) -> BadId {
@@ -53,10 +61,11 @@ macro_rules! text_id {
             }
         }
 
+        /// Reads a stored ID. Unlike `parse`, this accepts `.` and `..`.
         impl TryFrom<String> for $name {
             type Error = BadId;
             fn try_from(text: String) -> Result<Self, BadId> {
-                text.parse()
+                if is_dot_segment(&text) { Ok(Self(text.into())) } else { text.parse() }
             }
         }
 

@@ -166,6 +166,10 @@ fn path(id: &str) -> String {
 
 /// Escapes text as one segment of a URL path, so that a typo can't select another route.
 pub fn escape(text: &str) -> String {
+    // These would be removed from a path even if percent-encoded. The API accepts this spelling for objects from earlier releases.
+    if crate::kitchen::ids::is_dot_segment(text) {
+        return format!("~{text}");
+    }
     let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'.' | b':' | b'-');
     text.bytes().map(|b| if plain(b) { char::from(b).to_string() } else { format!("%{b:02X}") }).collect()
 }

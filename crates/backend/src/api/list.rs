@@ -95,7 +95,8 @@ fn cursor(row: &OrderRow) -> String {
 }
 
 fn before(cursor: &str) -> Result<(u64, protocol::Id), Problem> {
-    let parts = cursor.split_once('-').and_then(|(wall, id)| Some((wall.parse().ok()?, id.parse().ok()?)));
+    let parts =
+        cursor.split_once('-').and_then(|(wall, id)| Some((wall.parse().ok()?, id.to_owned().try_into().ok()?)));
     parts.ok_or_else(|| Problem::new(Kind::BadQuery, "cursor must be the value of next from the previous page"))
 }
 

@@ -162,7 +162,7 @@ fn to_json<T: serde::Serialize>(value: &T) -> String {
 }
 
 fn id(text: &str) -> Result<brigade_protocol::Id, Error> {
-    text.parse().map_err(|error| Error::Content(format!("{error}")))
+    text.to_owned().try_into().map_err(|error| Error::Content(format!("{error}")))
 }
 
 fn maybe_id(text: &str) -> Result<Option<brigade_protocol::Id>, Error> {

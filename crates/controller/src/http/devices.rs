@@ -9,7 +9,7 @@ use brigade_protocol::Id as IdText;
 
 use super::Api;
 use super::answer::Answer;
-use super::extract::{Consistency, Id, MaybeJson, Plain, Query};
+use super::extract::{Consistency, Existing, Id, MaybeJson, Plain, Query};
 use super::overrides::OverrideBody;
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
@@ -92,7 +92,7 @@ macro_rules! directives {
         pub async fn $name(
             State(api): State<Api>,
             requester: Requester,
-            Id(id): Id<DeviceId>,
+            Id(Existing(id)): Id<Existing<DeviceId>>,
             MaybeJson(said): MaybeJson<$body>,
         ) -> Result<Answer<DeviceView>, Problem> {
             direct(&api, &requester, id, said, Directive::$directive).await

@@ -8,9 +8,26 @@ use axum::http::HeaderMap;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
+use brigade_kitchen::ids::{BadId, is_dot_segment};
+
 use super::problems::{Kind, Problem};
 
 brigade_web::extractors!();
+
+/// The ID of an object to revoke, cancel or direct. Earlier releases accepted `.` and `..` as IDs. HTTP clients remove these from
+/// paths, so such objects are addressed as `~.` and `~..`.
+pub struct Existing<T>(pub T);
+
+impl<T: FromStr<Err = BadId> + TryFrom<String, Error = BadId>> FromStr for Existing<T> {
+    type Err = BadId;
+
+    fn from_str(text: &str) -> Result<Self, BadId> {
+        match text.strip_prefix('~').filter(|id| is_dot_segment(id)) {
+            Some(id) => T::try_from(id.to_owned()).map(Self),
+            None => text.parse().map(Self),
+        }
+    }
+}
 
 /// The path parameter for a pizza, for the OpenAPI description.
 #[derive(IntoParams)]

@@ -188,7 +188,7 @@ impl Page {
 
 impl Found {
     fn add(&mut self, api: &Api, number: u64, id: &[u8], filter: StatusFilter) -> Result<(), Problem> {
-        let id = std::str::from_utf8(id).ok().and_then(|id| id.parse::<OrderId>().ok());
+        let id = std::str::from_utf8(id).ok().and_then(|id| OrderId::try_from(id.to_owned()).ok());
         let id =
             id.ok_or_else(|| Problem::storage(format!("the archive has an invalid order ID for number {number}")))?;
         // An order that was returned to the backend and assigned again has a new number. Its old number is skipped here.

@@ -13,7 +13,7 @@ use brigade_protocol::Id as IdText;
 
 use super::Api;
 use super::answer::Answer;
-use super::extract::{Consistency, Id, Json, MaybeJson, Plain, Query, key_of};
+use super::extract::{Consistency, Existing, Id, Json, MaybeJson, Plain, Query, key_of};
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::order::OrderView;
@@ -166,7 +166,7 @@ pub async fn show(
 pub async fn withdraw(
     state: State<Api>,
     requester: Requester,
-    id: Id<OrderId>,
+    id: Id<Existing<OrderId>>,
     said: MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     cancel(state, requester, id, said).await
@@ -186,7 +186,7 @@ pub async fn withdraw(
 pub async fn cancel(
     State(api): State<Api>,
     requester: Requester,
-    Id(id): Id<OrderId>,
+    Id(Existing(id)): Id<Existing<OrderId>>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     let asked = requester.audit_context(&said)?;
@@ -209,7 +209,7 @@ pub async fn cancel(
 pub async fn collect(
     State(api): State<Api>,
     requester: Requester,
-    Id(id): Id<OrderId>,
+    Id(Existing(id)): Id<Existing<OrderId>>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     api.write(requester.audit_context(&said)?, Command::CollectOrder { order: id.clone() }).await?;

@@ -108,7 +108,7 @@ fn find_open(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
 /// Returns the pizza's order if the order is closed.
 fn find_closed_order(api: &Api, id: PizzaId) -> Result<Option<ArchivedOrder>, Problem> {
     let order = api.node().archive_get(&archive_number_key(id.order)).map_err(Problem::storage)?;
-    let order = order.and_then(|order| String::from_utf8(order).ok()).and_then(|order| order.parse::<OrderId>().ok());
+    let order = order.and_then(|order| String::from_utf8(order).ok()).and_then(|order| OrderId::try_from(order).ok());
     Ok(order.map(|o| api.archived(&o)).transpose()?.flatten())
 }
 

@@ -13,7 +13,7 @@ use brigade_net::clock::wall_ms;
 use super::Api;
 use super::access::{self, Caller, Mode};
 use super::answer::Answer;
-use super::extract::{Id, Json, Plain, Query, key_of};
+use super::extract::{Existing, Id, Json, Plain, Query, key_of};
 use super::problems::{Kind, Problem};
 use super::requester::Requester;
 use super::views::Items;
@@ -115,7 +115,7 @@ pub async fn add(
 
 /// `DELETE /v1/tokens/{id}`: revokes an API token.
 ///
-/// Each replica refuses the token as soon as it has applied the change.
+/// Each replica refuses the token as soon as it has applied the change. To revoke an old token with the ID `.` or `..`, write `~.` or `~..`.
 #[utoipa::path(
     delete,
     path = "/v1/tokens/{id}",
@@ -128,7 +128,7 @@ pub async fn add(
 pub async fn revoke(
     State(api): State<Api>,
     requester: Requester,
-    Id(id): Id<TokenId>,
+    Id(Existing(id)): Id<Existing<TokenId>>,
 ) -> Result<Answer<TokenView>, Problem> {
     let known = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
     let even_last = api.sources().access.admin.is_some();

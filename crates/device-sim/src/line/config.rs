@@ -13,6 +13,7 @@ use brigade_protocol::{DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis};
 #[serde(deny_unknown_fields)]
 pub struct Line {
     /// Name of the kitchen.
+    #[serde(deserialize_with = "Id::deserialize_strictly")]
     pub kitchen: Id,
     /// Addresses of the brokers (`mqtt://host:port`), in order of preference.
     pub brokers: Vec<String>,
@@ -42,6 +43,7 @@ pub struct Line {
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DeviceLine {
+    #[serde(deserialize_with = "Id::deserialize_strictly")]
     pub id: DeviceId,
     pub kind: DeviceKind,
     /// Lane numbers of the device's grippers, slots or camera views.

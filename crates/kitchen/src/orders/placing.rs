@@ -69,6 +69,7 @@ impl Kitchen {
 
     /// Checks that the kitchen can accept this order.
     pub(crate) fn admit(&self, new: &NewOrder) -> Result<(), Refusal> {
+        self.check_new_id(new.id.as_str())?;
         let most = self.settings().pizzas_per_order_max;
         if new.items.is_empty() || new.items.len() as u32 > most {
             let what = format!("an order has 1 to {most} pizzas, this one has {}", new.items.len());

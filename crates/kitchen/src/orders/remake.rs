@@ -50,7 +50,7 @@ impl Kitchen {
         }
         let name = archive.get(&archive_number_key(id.order)).and_then(|name| String::from_utf8(name).ok());
         let ended =
-            name.and_then(|name| name.parse::<OrderId>().ok()).and_then(|order| archived_order(archive, &order));
+            name.and_then(|name| OrderId::try_from(name).ok()).and_then(|order| archived_order(archive, &order));
         let Some(ended) = ended else { return Err(Refusal::UnknownPizza { pizza: id }) };
         let followed = ended.order.pizzas.iter().any(|p| p.item == id.item && p.generation > id.generation);
         if ended.order.discarded.iter().any(is_same) && followed {

@@ -36,7 +36,7 @@ impl Kitchen {
         self.meta.orders_let_go += 1;
         self.meta.orders_let_go_upto = number;
         self.scratch.archive.push(Row { key, value: None });
-        let id = std::str::from_utf8(&id).ok().and_then(|id| id.parse::<OrderId>().ok());
+        let id = String::from_utf8(id).ok().and_then(|id| OrderId::try_from(id).ok());
         self.scratch.archive.extend(id.map(|id| Row { key: archive_key(&id), value: None }));
     }
 

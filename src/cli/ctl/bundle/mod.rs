@@ -172,7 +172,8 @@ fn about(wall: &str, replicas: &[Replica]) -> Value {
 /// Returns the name of a replica's directory in the archive, for example `10.0.0.11_7400`.
 fn folder(url: &str) -> String {
     let address = url.split_once("://").map_or(url, |(_, address)| address);
-    address.chars().map(|c| if c.is_ascii_alphanumeric() || "._-".contains(c) { c } else { '_' }).collect()
+    let allowed = if crate::kitchen::ids::is_dot_segment(address) { "" } else { "._-" };
+    address.chars().map(|c| if c.is_ascii_alphanumeric() || allowed.contains(c) { c } else { '_' }).collect()
 }
 
 fn default_name(replicas: &[Replica], wall: &str) -> String {

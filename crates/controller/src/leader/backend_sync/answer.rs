@@ -146,7 +146,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let assigned = answer.assignments.iter().filter(|a| is_new(&a.order, a.assignment));
     let orders: Vec<AssignedOrder> = assigned
         .filter_map(|a| {
-            let items: Option<Vec<RecipeId>> = a.items.iter().map(|item| item.as_str().parse().ok()).collect();
+            let items: Option<Vec<RecipeId>> = a.items.iter().map(|item| item.to_string().try_into().ok()).collect();
             let (id, items) = (order_id(&a.order)?, items?);
             Some(AssignedOrder { id, assignment: a.assignment, items, priority: a.priority, promise_ms: a.promise_ms })
         })
@@ -194,7 +194,7 @@ fn follow(
 }
 
 fn order_id(id: &Id) -> Option<OrderId> {
-    id.as_str().parse().ok()
+    id.to_string().try_into().ok()
 }
 
 /// Converts a configuration into commands. Items that can't be parsed change nothing and are reported to the backend.

@@ -57,7 +57,7 @@ fn series(kitchen: &Kitchen) -> Id {
 }
 
 fn id(order: &OrderId) -> Id {
-    order.as_str().parse().expect("every order ID is a valid ID")
+    order.to_string().try_into().expect("every order ID is a valid ID")
 }
 
 fn outcome(outcome: &FeedOutcome) -> Outcome {
@@ -118,7 +118,7 @@ fn quotes(kitchen: &Kitchen) -> BTreeMap<Id, QuoteMs> {
     let round = |ms: Millis| ms.next_multiple_of(1_000);
     let quote = |id: &brigade_kitchen::RecipeId| {
         let quote = kitchen.quote(std::slice::from_ref(id), 0, None)?;
-        let name = id.as_str().parse().expect("every recipe ID is a valid ID");
+        let name = id.to_string().try_into().expect("every recipe ID is a valid ID");
         Some((name, QuoteMs { p50_ms: round(quote.p50_ms), p95_ms: round(quote.p95_ms) }))
     };
     kitchen.recipes().filter_map(|r| quote(&r.id)).collect()
