@@ -20,3 +20,4 @@ mod quotes;
 mod remake;
 mod site;
 mod support;
+mod texts;

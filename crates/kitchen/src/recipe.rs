@@ -71,6 +71,12 @@ pub enum Gate {
 }
 
 impl Recipe {
+    /// Refuses control characters. `apply` does not call this, because old logs may contain them.
+    pub fn check_texts(&self) -> Result<(), String> {
+        crate::text::refuse_controls("title", &self.title)?;
+        crate::text::refuse_controls("oven_program", &self.oven_program)
+    }
+
     /// Returns the same recipe with all times divided by `factor`.
     pub fn sped_up(&self, factor: u64) -> Self {
         let scale = |ms: Millis| (ms / factor.max(1)).max(1);

@@ -2,6 +2,7 @@
 
 pub mod ids;
 pub mod report;
+pub mod text;
 pub mod vocabulary;
 
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};

@@ -123,7 +123,7 @@ async fn latest(session: &Session, query: &str, limit: u64, known: u64) -> Resul
 /// Prints a record as one line.
 fn print(session: &Session, out: Out<'_>, record: &Value) -> Result<(), Failure> {
     if session.json {
-        return Ok(writeln!(out, "{record}")?);
+        return Ok(writeln!(out, "{}", text(record, ""))?);
     }
     Ok(writeln!(out, "{}", row(record).join("  ").trim_end())?)
 }

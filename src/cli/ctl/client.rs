@@ -7,6 +7,7 @@ use reqwest::header::HeaderMap;
 use reqwest::{Method, StatusCode};
 use serde_json::Value;
 
+use crate::kitchen::text::escape_controls;
 use crate::tls::Dialer;
 
 use super::failure::Failure;
@@ -73,11 +74,12 @@ impl Client {
             return Ok(text);
         }
         let problem: Value = serde_json::from_str(&text).unwrap_or_default();
-        match (problem["title"].as_str(), problem["detail"].as_str()) {
-            (Some(title), detail) => Err(format!("{status}: {title}: {}", detail.unwrap_or_default())),
+        let why = match (problem["title"].as_str(), problem["detail"].as_str()) {
+            (Some(title), detail) => format!("{title}: {}", detail.unwrap_or_default()),
             // `/readyz` does not return a problem document.
-            (None, _) => Err(format!("{status}: {}", text.chars().take(ERROR_CHARS_MAX).collect::<String>().trim())),
-        }
+            (None, _) => text.chars().take(ERROR_CHARS_MAX).collect(),
+        };
+        Err(format!("{status}: {}", escape_controls(why.trim())))
     }
 
     /// Streams a file from the first replica that responds. If the transfer fails midway, starts over with the next replica and calls
@@ -189,5 +191,5 @@ fn cause(error: &reqwest::Error) -> String {
     while let Some(inner) = cause.source() {
         cause = inner;
     }
-    cause.to_string()
+    escape_controls(&cause.to_string())
 }

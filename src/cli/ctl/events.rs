@@ -66,7 +66,7 @@ async fn latest_index(session: &Session) -> Result<u64, Failure> {
 /// Prints one line for each event or, with `--json`, one line for each entry.
 fn print(session: &Session, out: Out<'_>, entry: &Value) -> Result<(), Failure> {
     if session.json {
-        return Ok(writeln!(out, "{entry}")?);
+        return Ok(writeln!(out, "{}", text(entry, ""))?);
     }
     let events = entry["events"].as_array().map_or(&[][..], Vec::as_slice);
     for event in events {

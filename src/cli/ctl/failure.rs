@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
+use crate::kitchen::text::escape_controls;
 use crate::tls;
 
 #[derive(Debug, thiserror::Error)]
@@ -80,7 +81,7 @@ pub struct Refused {
 
 impl std::fmt::Display for Refused {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let text = |name: &str| self.problem[name].as_str().unwrap_or_default().to_owned();
+        let text = |name: &str| escape_controls(self.problem[name].as_str().unwrap_or_default());
         write!(f, "{}: {}", text("title"), text("detail"))?;
         hint(&self.word).map_or(Ok(()), |hint| write!(f, "\nHint: {hint}"))
     }

@@ -37,6 +37,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use serde_json::Value;
 
+use crate::kitchen::text::escape_controls;
 use crate::tls::Dialer;
 
 use client::Client;
@@ -144,7 +145,7 @@ pub async fn run(command: Command) -> ExitCode {
     match execute(command, &mut io::stdout()).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            eprintln!("brigade ctl: {failure}");
+            eprintln!("brigade ctl: {}", escape_lines(&failure.to_string()));
             ExitCode::from(failure.exit_code())
         }
     }
@@ -209,7 +210,7 @@ impl Session {
     /// Prints the response as JSON with `--json`, and otherwise formats it with `text`.
     fn print(&self, out: Out<'_>, answer: &Value, text: impl FnOnce(&Value) -> String) -> Result<(), Failure> {
         let text = if self.json { format!("{answer:#}\n") } else { text(answer) };
-        Ok(out.write_all(text.as_bytes())?)
+        Ok(out.write_all(escape_lines(&text).as_bytes())?)
     }
 }
 
@@ -229,15 +230,20 @@ fn with_scheme(url: &str) -> String {
     if url.contains("://") { url.to_owned() } else { format!("http://{url}") }
 }
 
-/// Formats the JSON field at `pointer`, or returns `-` if it is missing or empty.
+/// Escapes all control characters except line feeds.
+fn escape_lines(text: &str) -> String {
+    text.split('\n').map(escape_controls).collect::<Vec<_>>().join("\n")
+}
+
+/// Formats the JSON field at `pointer` on one line, with control characters escaped. Returns `-` if it is missing or empty.
 fn text(value: &Value, pointer: &str) -> String {
     match value.pointer(pointer) {
         None | Some(Value::Null) => "-".to_owned(),
         Some(Value::String(text)) if text.is_empty() => "-".to_owned(),
-        Some(Value::String(text)) => text.clone(),
+        Some(Value::String(text)) => escape_controls(text),
         Some(Value::Array(items)) if items.is_empty() => "-".to_owned(),
         Some(Value::Array(items)) => items.iter().map(|i| text(i, "")).collect::<Vec<_>>().join(" "),
-        Some(other) => other.to_string(),
+        Some(other) => escape_controls(&other.to_string()),
     }
 }
 

@@ -15,7 +15,7 @@ use brigade_replica::{MemberError, Peer, Role, Status, TransferError};
 
 use super::Api;
 use super::answer::Answer;
-use super::extract::{Json, MaybeJson};
+use super::extract::{Json, MaybeJson, check_text};
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::cluster::{BrokerView, ClusterView, LogView, MemberView, TenureView, TransferView};
@@ -150,6 +150,9 @@ pub async fn transfer(
     Ok(api.read_now(|_, _| TransferView { leader }))
 }
 
+/// Maximum length of `host:port`, in characters. DNS limits a host name to 253.
+const ADDRESS_LENGTH_MAX: usize = 259;
+
 /// Maximum length of an error message in the audit log, in characters.
 const REFUSAL_LENGTH_MAX: usize = 500;
 
@@ -189,6 +192,8 @@ pub async fn join(
     Json(body): Json<JoinBody>,
 ) -> Result<Answer<ClusterView>, Problem> {
     let JoinBody { node, peer, api: address } = body;
+    let (peer, address) =
+        (check_text("peer", peer, ADDRESS_LENGTH_MAX)?, check_text("api", address, ADDRESS_LENGTH_MAX)?);
     let (asked, act) = (requester.context_from_headers()?, Act::Join { node, peer: peer.clone() });
     // The client retries until the replica has caught up. One audit record is enough.
     if !api.node().is_member(node) {
@@ -280,6 +285,8 @@ pub async fn replace(
     Json(body): Json<ReplaceBody>,
 ) -> Result<Answer<ClusterView>, Problem> {
     let ReplaceBody { node, with, peer, api: address } = body;
+    let (peer, address) =
+        (check_text("peer", peer, ADDRESS_LENGTH_MAX)?, check_text("api", address, ADDRESS_LENGTH_MAX)?);
     let (asked, act) = (requester.context_from_headers()?, Act::Leave { node });
     if !api.node().is_member(with) {
         api.note(&asked, Act::Join { node: with, peer: peer.clone() }, None).await?;

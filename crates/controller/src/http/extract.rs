@@ -9,6 +9,7 @@ use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
 use brigade_kitchen::ids::{BadId, is_dot_segment};
+use brigade_kitchen::text::refuse_controls;
 
 use super::problems::{Kind, Problem};
 
@@ -72,8 +73,9 @@ pub fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &st
     key.parse().map_err(|e: T::Err| Problem::new(Kind::BadId, e))
 }
 
-/// Checks that the text fits the audit log's length limit, and returns it unchanged.
-pub fn at_most(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
+/// Checks that the text fits the audit log's length limit and has no control characters, and returns it unchanged.
+pub fn check_text(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
+    refuse_controls(name, &text).map_err(|why| Problem::new(Kind::Invalid, why))?;
     if text.chars().count() <= characters_max {
         return Ok(text);
     }

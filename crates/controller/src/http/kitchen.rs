@@ -9,7 +9,7 @@ use brigade_kitchen::{Command, Kitchen, Millis, Role};
 use super::Api;
 use super::access::Caller;
 use super::answer::Answer;
-use super::extract::{MaybeJson, Plain, Query, at_most};
+use super::extract::{MaybeJson, Plain, Query, check_text};
 use super::overrides::OverrideBody;
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
@@ -170,7 +170,9 @@ async fn set_held(
         return Err(Problem::new(Kind::Invalid, "override is only for resuming: remove it to add your own hold"));
     }
     let asked = OverrideBody { actor, reason, overrides }.into_context(api, requester)?;
-    let zone = at_most("zone", zone, 48)?;
+    // An earlier release may have held a zone whose name is now invalid.
+    let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.meta().held_zones.contains(&zone));
+    let zone = if ends_hold { zone } else { check_text("zone", zone, 48)? };
     let actor = asked.signature();
     api.write(asked, Command::HoldZone { zone, held, actor }).await?;
     Ok(show_here(api))

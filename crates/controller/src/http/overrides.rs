@@ -8,7 +8,7 @@ use brigade_kitchen::holds::HOLDS_MAX;
 use brigade_kitchen::{AuditContext, Kitchen, Rules};
 
 use super::Api;
-use super::extract::at_most;
+use super::extract::check_text;
 use super::problems::{Kind, Problem};
 use super::requester::{ACTOR_LENGTH_MAX, Requester, Word};
 
@@ -52,7 +52,7 @@ impl OverrideBody {
         if api.node().with_kitchen(Kitchen::rules) < Rules::OWNED_HOLDS {
             return Ok(asked);
         }
-        let overrides = overrides.into_iter().map(|owner| at_most("override", owner, OWNER_LENGTH_MAX));
+        let overrides = overrides.into_iter().map(|owner| check_text("override", owner, OWNER_LENGTH_MAX));
         Ok(AuditContext { overrides: overrides.collect::<Result<_, _>>()?, ..asked })
     }
 }

@@ -69,6 +69,7 @@ pub async fn put(
     Json(body): Json<RecipeBody>,
 ) -> Result<Answer<RecipeView>, Problem> {
     let recipe = body.named(id.clone());
+    recipe.check_texts().map_err(|why| Problem::new(Kind::Invalid, why))?;
     let before = api.node().with_kitchen(|kitchen| kitchen.recipe(&id).map(RecipeView::of));
     let change = before.map_or("new".to_owned(), |before| changes(&before, &RecipeView::of(&recipe), &["version"]));
     let reply =

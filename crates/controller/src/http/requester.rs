@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 use brigade_kitchen::AuditContext;
 
 use super::access::Caller;
-use super::extract::at_most;
+use super::extract::check_text;
 use super::problems::Problem;
 
 /// Header with the name of the person making the request. The name is not verified.
@@ -76,12 +76,12 @@ impl Requester {
             said.clone().filter(|said| !said.trim().is_empty()).or_else(|| header.clone())
         };
         let actor = said_or(&said.actor, &self.word.actor);
-        let actor = actor.map(|actor| at_most("actor", actor, ACTOR_LENGTH_MAX)).transpose()?;
+        let actor = actor.map(|actor| check_text("actor", actor, ACTOR_LENGTH_MAX)).transpose()?;
         let reason = said_or(&said.reason, &self.word.reason).unwrap_or_default();
         Ok(AuditContext {
             actor: self.caller.actor(actor.as_deref()),
             role: self.caller.token_role(),
-            reason: at_most("reason", reason, REASON_LENGTH_MAX)?,
+            reason: check_text("reason", reason, REASON_LENGTH_MAX)?,
             ..AuditContext::default()
         })
     }

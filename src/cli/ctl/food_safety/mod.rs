@@ -6,7 +6,7 @@
 mod chain;
 
 use std::fs::File;
-use std::io::{BufReader, BufWriter};
+use std::io::{BufReader, BufWriter, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
@@ -48,7 +48,9 @@ pub enum FoodSafety {
 
 pub async fn run(session: &Session, what: FoodSafety, out: Out<'_>) -> Result<(), Failure> {
     match what {
-        FoodSafety::Export { from, to, out: None } => export(session, from, to, out).await.map(drop),
+        FoodSafety::Export { from, to, out: None } => {
+            export(session, from, to, std::io::stdout().is_terminal(), out).await.map(drop)
+        }
         FoodSafety::Export { from, to, out: Some(path) } => {
             let records = export_to(session, from, to, &path).await?;
             let said = json!({ "records": records, "file": path.to_string_lossy() });
@@ -64,14 +66,20 @@ async fn export_to(session: &Session, from: Option<String>, to: Option<String>, 
     part.push(".part");
     let file = |why| Failure::File { path: path.to_owned(), why };
     let mut written = BufWriter::new(File::create(&part).map_err(file)?);
-    let records = export(session, from, to, &mut written).await?;
+    let records = export(session, from, to, false, &mut written).await?;
     written.into_inner().map_err(|e| file(e.into_error()))?.sync_all().map_err(file)?;
     files::rename(Path::new(&part), path).map_err(file)?;
     Ok(records)
 }
 
 /// Exports page by page, so that the export can continue from another replica if one fails.
-async fn export(session: &Session, from: Option<String>, to: Option<String>, out: Out<'_>) -> Result<usize, Failure> {
+async fn export(
+    session: &Session,
+    from: Option<String>,
+    to: Option<String>,
+    is_terminal: bool,
+    out: Out<'_>,
+) -> Result<usize, Failure> {
     let named =
         |name: &str, value: Option<String>| value.map(|v| format!("&{name}={}", escape(&v))).unwrap_or_default();
     let span = named("from", from) + &named("to", to);
@@ -82,7 +90,9 @@ async fn export(session: &Session, from: Option<String>, to: Option<String>, out
             write!(out, "{}\r\n", text(&page, "/header"))?;
         }
         for item in items(&page) {
-            write!(out, "{}\r\n", text(item, "/line"))?;
+            // In a file, each line must remain exactly as it was hashed.
+            let exact = item["line"].as_str().filter(|_| !is_terminal).map(str::to_owned);
+            write!(out, "{}\r\n", exact.unwrap_or_else(|| text(item, "/line")))?;
         }
         records += items(&page).len();
         match page["next"].as_str() {

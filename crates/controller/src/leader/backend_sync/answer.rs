@@ -8,6 +8,7 @@ use futures::future::join_all;
 
 use brigade_kitchen::assignment::ConfigurationVersion;
 use brigade_kitchen::feed::News;
+use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{
     AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Recipe, RecipeId, Reply,
     Settings,
@@ -174,7 +175,7 @@ fn follow(
     };
     let cancelled = answer.cancellations.iter().filter_map(|c| {
         let (id, number) = here(&Held { order: c.order.clone(), assignment: c.assignment })?;
-        Some((id, number, c.reason.chars().take(200).collect()))
+        Some((id, number, escape_controls(&c.reason).chars().take(200).collect()))
     });
     let standing = &kitchen.meta().backend;
     let follow = BackendAnswer {
@@ -216,7 +217,8 @@ fn recipe(name: &Id, body: &serde_json::Value) -> Result<Recipe, String> {
     let fields = body.as_object_mut().ok_or("a recipe must be a JSON object")?;
     fields.insert("id".to_owned(), name.as_str().into());
     fields.remove("version");
-    serde_json::from_value(body).map_err(|error| error.to_string())
+    let recipe: Recipe = serde_json::from_value(body).map_err(|error| error.to_string())?;
+    recipe.check_texts().map(|()| recipe)
 }
 
 /// Returns the current settings with the overrides from `configuration` applied.

@@ -1,0 +1,30 @@
+//! Finds and escapes characters that can forge a line, control a terminal, or hide or reorder text.
+
+/// Returns true for C0 and C1 controls, line and paragraph separators, bidirectional controls and invisible spaces. Zero-width
+/// joiners are allowed, because several scripts need them.
+pub fn is_control(c: char) -> bool {
+    let is_bidirectional =
+        matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    c.is_control() || is_bidirectional || matches!(c, '\u{2028}' | '\u{2029}' | '\u{200b}' | '\u{2060}' | '\u{feff}')
+}
+
+/// Fails if `text` contains a control character. `name` is the name of the field, for the error message.
+pub fn refuse_controls(name: &str, text: &str) -> Result<(), String> {
+    match text.chars().find(|c| is_control(*c)) {
+        Some(c) => Err(format!("{name} contains the control character U+{:04X}: remove it", u32::from(c))),
+        None => Ok(()),
+    }
+}
+
+/// Replaces each control character with its JSON escape, such as `\u001b`. A line of JSON therefore keeps its meaning.
+pub fn escape_controls(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for c in text.chars() {
+        if is_control(c) {
+            escaped.push_str(&format!("\\u{:04x}", u32::from(c)));
+        } else {
+            escaped.push(c);
+        }
+    }
+    escaped
+}
