@@ -1,6 +1,7 @@
 //! One controller node of a kitchen. `leader` runs the leadership loop, `http` is the API, `config` reads the
 //! configuration, and `node` starts and stops all components.
 
+mod audit_log;
 pub mod config;
 pub mod http;
 pub mod leader;

@@ -139,6 +139,9 @@ pub struct Meta {
     /// Sequence number of the last record in the audit log.
     #[serde(default)]
     pub audited: u64,
+    /// Sizes of the audit log's sections. Since rules version 4.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub audit_sections: [audit::SectionSize; audit::Section::ALL.len()],
     /// Maximum duration of a bake in any oven. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_ms_max: Option<Millis>,
@@ -230,7 +233,7 @@ impl Kitchen {
             Err(refusal) => Reply::Refused(refusal),
         };
         if let Some(asked) = &entry.asked {
-            self.audit(entry, asked, &reply);
+            self.audit(entry, asked, &reply, archive);
         }
         self.apply_retention_limits(archive);
         self.settle();
@@ -309,6 +312,9 @@ impl Kitchen {
     }
 
     fn drain(&mut self, draining: bool) -> Result<Reply, Refusal> {
+        if self.meta.draining == draining && self.rules() >= Rules::OWNED_HOLDS {
+            return Ok(Reply::Unchanged);
+        }
         self.meta.draining = draining;
         Ok(Reply::Done)
     }

@@ -92,6 +92,9 @@ impl Kitchen {
         if to <= self.meta.rules {
             return Reply::Unchanged;
         }
+        if self.meta.rules < Rules::OWNED_HOLDS && to >= Rules::OWNED_HOLDS {
+            self.begin_audit_sections();
+        }
         self.meta.rules = to;
         self.event(Event::RulesRaised { rules: to });
         Reply::Done

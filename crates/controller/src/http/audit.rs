@@ -7,7 +7,7 @@ use axum::extract::State;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use brigade_kitchen::audit::{archive_key, number_of};
+use crate::audit_log::records_before;
 use brigade_kitchen::{AuditOutcome, AuditRecord};
 use brigade_replica::RaftNode;
 use brigade_web::page_limit;
@@ -92,7 +92,7 @@ impl Wanted {
 
 /// `GET /v1/audit`: lists successful and attempted changes, newest first.
 ///
-/// The last million records are kept. A page can be short or empty even if more records follow. Continue until `next` is null.
+/// Each kind of record has its own retention limit. A page can be short or empty even if more records follow. Continue until `next` is null.
 #[utoipa::path(
     get,
     path = "/v1/audit",
@@ -138,15 +138,4 @@ fn page(node: &RaftNode, wanted: &Wanted, before: u64, limit: usize) -> io::Resu
         }
     }
     Ok(AuditPage { items, next: Some(before) })
-}
-
-/// Returns at most `limit` records with numbers below `before`, newest first.
-fn records_before(node: &RaftNode, before: u64, limit: usize) -> io::Result<Vec<(u64, AuditRecord)>> {
-    let rows = node.archive_page_back(Some(&archive_key(before)), limit)?;
-    let numbered = rows.into_iter().map_while(|(key, value)| Some((number_of(&key)?, value)));
-    let read = |(number, value): (u64, Vec<u8>)| {
-        let record = AuditRecord::read(&value).map_err(|why| io::Error::other(format!("audit record {number}: {why}")));
-        record.map(|record| (number, record))
-    };
-    numbered.map(read).collect()
 }

@@ -4,15 +4,19 @@
 //! same records. No decision depends on the audit log. It does not contain reports from devices or decisions by the node in
 //! charge: these are recorded in the histories of orders and pizzas.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::access::Role;
 use crate::command::{Act, Command, Directive};
 use crate::ids::Millis;
-use crate::rows::{Row, decode, encode};
-use crate::{Decision, Entry, Kitchen, Reply};
+use crate::rows::decode;
+use crate::{Archive, Decision, Entry, Kitchen, Reply, Rules};
 
-/// Maximum number of records. Older ones are deleted. At a thousand orders a day, the records cover more than a year.
+pub use super::audit_sections::{Section, SectionSize};
+
+/// Maximum number of records in a large section. At a thousand orders a day, the records cover more than a year.
 pub const RECORDS_MAX: u64 = 1_000_000;
 
 /// Identifies the caller of a request and their reason, for the audit log.
@@ -85,23 +89,47 @@ impl AuditRecord {
     }
 }
 
-/// Returns the archive key of a record. Keys sort by number.
-pub fn archive_key(number: u64) -> Vec<u8> {
-    [b"a/".as_slice(), &number.to_be_bytes()].concat()
+/// Extracts the record number from the archive key of a record in any section. Returns None for other keys.
+pub fn number_of(key: &[u8]) -> Option<u64> {
+    Section::ALL.into_iter().find_map(|section| section.number_of(key))
 }
 
-/// Extracts the record number from a key returned by `archive_key`. Returns None for other keys.
-pub fn number_of(key: &[u8]) -> Option<u64> {
-    Some(u64::from_be_bytes(key.strip_prefix(b"a/")?.try_into().ok()?))
-}
+/// The action, object and detail of a record.
+type Description = (&'static str, String, String);
 
 impl Kitchen {
-    /// Appends a request to the audit log, and deletes the oldest record if the log exceeds `RECORDS_MAX`.
-    pub(crate) fn audit(&mut self, entry: &Entry, asked: &AuditContext, reply: &Reply) {
-        let Some((action, object, detail)) = describe(&entry.command) else { return };
+    /// Appends a request to the audit log.
+    pub(crate) fn audit(&mut self, entry: &Entry, asked: &AuditContext, reply: &Reply, archive: &dyn Archive) {
+        for description in describe(&entry.command).into_iter().chain(self.describe_withdrawals(&entry.command)) {
+            let record = self.build_record(entry, asked, reply, description);
+            self.store_audit_record(&record, archive);
+        }
+    }
+
+    /// Describes each order that the main backend cancels or takes back. Since rules version 4.
+    fn describe_withdrawals(&self, command: &Command) -> Vec<Description> {
+        let Command::FollowBackend(answer) = command else { return Vec::new() };
+        if self.rules() < Rules::OWNED_HOLDS {
+            return Vec::new();
+        }
+        let revoked = answer.revoked.iter().map(|(order, _)| (order, "the backend took it back"));
+        let cancelled = answer.cancelled.iter().map(|(order, _, reason)| (order, reason.as_str()));
+        // A response can list an order many times.
+        let orders: BTreeMap<_, _> = cancelled.chain(revoked).collect();
+        orders.into_iter().map(|(order, why)| ("cancel_order", format!("orders/{order}"), why.to_owned())).collect()
+    }
+
+    fn build_record(
+        &self,
+        entry: &Entry,
+        asked: &AuditContext,
+        reply: &Reply,
+        description: Description,
+    ) -> AuditRecord {
+        let (action, object, detail) = description;
         let (outcome, refusal) = outcome(&entry.command, reply);
         let detail = if asked.change.is_empty() { detail } else { asked.change.clone() };
-        let record = AuditRecord {
+        AuditRecord {
             index: self.meta.index,
             at: self.meta.now,
             wall: self.meta.wall,
@@ -111,12 +139,6 @@ impl Kitchen {
             detail,
             outcome,
             refusal,
-        };
-        self.meta.audited += 1;
-        let number = self.meta.audited;
-        self.scratch.archive.push(Row { key: archive_key(number), value: Some(encode(&record)) });
-        if let Some(oldest) = number.checked_sub(RECORDS_MAX).filter(|oldest| *oldest > 0) {
-            self.scratch.archive.push(Row { key: archive_key(oldest), value: None });
         }
     }
 }
@@ -132,7 +154,7 @@ fn outcome(command: &Command, reply: &Reply) -> (AuditOutcome, String) {
 }
 
 /// Returns the action, object and detail of a command, or None for a command that is not recorded.
-fn describe(command: &Command) -> Option<(&'static str, String, String)> {
+fn describe(command: &Command) -> Option<Description> {
     let plain = |action, object: String| Some((action, object, String::new()));
     match command {
         Command::PlaceOrder(new) => Some(("place_order", format!("orders/{}", new.id), items(&new.items))),
@@ -171,7 +193,7 @@ fn describe(command: &Command) -> Option<(&'static str, String, String)> {
     }
 }
 
-fn describe_act(act: &Act) -> (&'static str, String, String) {
+fn describe_act(act: &Act) -> Description {
     let cluster = || "cluster".to_owned();
     match act {
         Act::Transfer { to } => {
@@ -222,7 +244,7 @@ fn items(items: &[crate::RecipeId]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rows::InMemory;
+    use crate::rows::{InMemory, Row};
 
     fn drain(kitchen: &mut Kitchen, asked: Option<AuditContext>) -> Vec<Row> {
         let entry = Entry { at: 5, wall: 9, epoch: None, asked, command: Command::Drain { draining: true } };

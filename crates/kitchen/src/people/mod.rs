@@ -2,6 +2,7 @@
 
 pub mod access;
 pub mod audit;
+mod audit_sections;
 pub mod holds;
 pub mod incident;
 mod incidents;

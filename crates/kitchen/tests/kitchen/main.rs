@@ -5,6 +5,7 @@
 
 mod access;
 mod answers;
+mod audit;
 mod backend;
 mod chaos;
 mod devices;

@@ -99,7 +99,7 @@ pub async fn follow_answer(
         if let Some(followed) = &mut follow.configuration {
             followed.refused = (!refused.is_empty()).then(|| refused.join("; ").chars().take(500).collect());
         }
-        node.propose(Command::FollowBackend(follow), Some(epoch)).await?;
+        node.propose_for(asked.clone(), Command::FollowBackend(follow), Some(epoch)).await?;
     }
     let take = |order| node.propose_for(asked.clone(), Command::TakeAssignment(order), Some(epoch));
     let orders = plan.orders.into_iter().map(take);

@@ -1,0 +1,111 @@
+//! Stores the audit log in sections, so that a flood of requests can only displace records of the same kind.
+//!
+//! All records share one sequence of numbers, but each section has its own key prefix and limit. Before rules version 4, all
+//! records went into the first section.
+
+use serde::{Deserialize, Serialize};
+
+use super::audit::{AuditOutcome, AuditRecord, RECORDS_MAX};
+use crate::rows::encode;
+use crate::{Archive, Kitchen, Row, Rules};
+
+/// A part of the audit log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Section {
+    /// Changes to tokens, recipes, settings and the cluster's members.
+    Administration,
+    /// Actions on devices, zones, pizzas and incidents.
+    Operation,
+    Orders,
+    /// Leadership transfers. They are recorded before they are tried, so even a refused one leaves a record here.
+    Transfers,
+    /// Requests that were refused or changed nothing.
+    NoEffect,
+}
+
+/// Size of a section.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SectionSize {
+    pub records: u64,
+    /// Number of the last record that was deleted.
+    pub deleted_upto: u64,
+}
+
+impl Section {
+    pub const ALL: [Self; 5] = [Self::Administration, Self::Operation, Self::Orders, Self::Transfers, Self::NoEffect];
+
+    fn of(record: &AuditRecord) -> Self {
+        match record.action.as_str() {
+            _ if matches!(record.outcome, AuditOutcome::Refused | AuditOutcome::Unchanged) => Self::NoEffect,
+            _ if record.object.starts_with("orders/") => Self::Orders,
+            "transfer_leadership" => Self::Transfers,
+            "add_token" | "revoke_token" | "put_recipe" | "put_settings" | "join_cluster" | "leave_cluster" => {
+                Self::Administration
+            }
+            _ => Self::Operation,
+        }
+    }
+
+    /// Returns the maximum number of records. Older ones are deleted.
+    pub fn records_max(self) -> u64 {
+        match self {
+            Self::Administration | Self::Operation | Self::Orders => RECORDS_MAX,
+            Self::Transfers | Self::NoEffect => RECORDS_MAX / 10,
+        }
+    }
+
+    /// Returns the archive key of a record. Within a section, keys sort by number.
+    pub fn archive_key(self, number: u64) -> Vec<u8> {
+        [self.prefix(), &number.to_be_bytes()].concat()
+    }
+
+    /// Extracts the record number from a key of this section. Returns None for other keys.
+    pub fn number_of(self, key: &[u8]) -> Option<u64> {
+        Some(u64::from_be_bytes(key.strip_prefix(self.prefix())?.try_into().ok()?))
+    }
+
+    fn prefix(self) -> &'static [u8] {
+        match self {
+            Self::Administration => b"a/",
+            Self::Operation => b"a1/",
+            Self::Orders => b"a2/",
+            Self::Transfers => b"a3/",
+            Self::NoEffect => b"a4/",
+        }
+    }
+}
+
+impl Kitchen {
+    /// Appends a record, and deletes the oldest one in its section if the section is full.
+    pub(super) fn store_audit_record(&mut self, record: &AuditRecord, archive: &dyn Archive) {
+        self.meta.audited += 1;
+        let number = self.meta.audited;
+        let (section, displaced) = if self.rules() >= Rules::OWNED_HOLDS {
+            let section = Section::of(record);
+            (section, self.make_room_in(section, archive))
+        } else {
+            (Section::Administration, number.checked_sub(RECORDS_MAX).filter(|oldest| *oldest > 0))
+        };
+        self.scratch.archive.push(Row { key: section.archive_key(number), value: Some(encode(record)) });
+        self.scratch.archive.extend(displaced.map(|oldest| Row { key: section.archive_key(oldest), value: None }));
+    }
+
+    /// Counts a new record. Returns the number of the record to delete, if any.
+    fn make_room_in(&mut self, section: Section, archive: &dyn Archive) -> Option<u64> {
+        let size = &mut self.meta.audit_sections[section as usize];
+        if size.records < section.records_max() {
+            size.records += 1;
+            return None;
+        }
+        let (oldest, _) = archive.next(&section.archive_key(size.deleted_upto))?;
+        size.deleted_upto = section.number_of(&oldest)?;
+        Some(size.deleted_upto)
+    }
+
+    /// Counts the records from earlier rules versions as part of the first section.
+    pub(crate) fn begin_audit_sections(&mut self) {
+        let records = self.meta.audited.min(RECORDS_MAX);
+        self.meta.audit_sections[Section::Administration as usize] =
+            SectionSize { records, deleted_upto: self.meta.audited - records };
+    }
+}

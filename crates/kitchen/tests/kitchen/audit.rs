@@ -1,0 +1,68 @@
+//! Tests that a flood of requests displaces only audit records of the same kind.
+
+use brigade_kitchen::audit::{RECORDS_MAX, Section, number_of};
+use brigade_kitchen::rows::{encode, meta_key};
+use brigade_kitchen::{Act, AuditContext, Command, Entry, Epoch, Gate, Kitchen, Meta, NewOrder, Rules};
+
+use crate::line::{Replica, quick};
+
+fn request(replica: &mut Replica, command: Command) {
+    let entry = Entry { at: 0, wall: 0, epoch: Some(Epoch(0)), asked: Some(AuditContext::default()), command };
+    replica.apply(replica.kitchen.meta().index + 1, &entry);
+}
+
+/// Changes the counters, instead of applying a million entries.
+fn change_meta(replica: &mut Replica, change: impl FnOnce(&mut Meta)) {
+    let mut meta = replica.kitchen.meta().clone();
+    change(&mut meta);
+    replica.written.insert(meta_key(), encode(&meta));
+    replica.kitchen = Kitchen::from_rows(replica.written.clone()).unwrap();
+}
+
+fn list_numbers(replica: &Replica) -> Vec<u64> {
+    replica.archive.keys().filter_map(|key| number_of(key)).collect()
+}
+
+fn put_recipe(id: &str) -> Command {
+    Command::PutRecipe { recipe: quick(id, Gate::None) }
+}
+
+/// Sends an order, a transfer, a refused request and two requests that change nothing.
+fn flood(replica: &mut Replica, round: u32) {
+    let (id, items) = (format!("o{round}").parse().unwrap(), vec!["plain".parse().unwrap()]);
+    request(replica, Command::PlaceOrder(NewOrder { id, items, priority: 0, promise_ms: None }));
+    request(replica, Command::NoteAct { act: Act::Transfer { to: Some(99) }, refused: None });
+    request(replica, Command::CancelOrder { order: "unknown".parse().unwrap(), reason: String::new() });
+    request(replica, Command::Drain { draining: false });
+    request(replica, put_recipe("plain"));
+}
+
+#[test]
+fn flood_keeps_records_of_recipes_and_holds() {
+    let mut replica = Replica::default();
+    request(&mut replica, Command::RaiseRules { to: Rules::NEWEST });
+    request(&mut replica, put_recipe("plain"));
+    request(&mut replica, Command::HoldZone { zone: String::new(), held: true, actor: String::new() });
+    flood(&mut replica, 0);
+    change_meta(&mut replica, |meta| {
+        meta.audited = RECORDS_MAX;
+        for section in Section::ALL {
+            meta.audit_sections[section as usize].records = section.records_max();
+        }
+    });
+    (1..=10).for_each(|round| flood(&mut replica, round));
+    let last_round = RECORDS_MAX + 46..=RECORDS_MAX + 50;
+    assert_eq!(list_numbers(&replica), [1, 2].into_iter().chain(last_round).collect::<Vec<_>>());
+}
+
+#[test]
+fn records_from_before_upgrade_are_displaced_only_by_administration() {
+    let mut replica = Replica::default();
+    request(&mut replica, put_recipe("plain"));
+    change_meta(&mut replica, |meta| meta.audited = RECORDS_MAX);
+    request(&mut replica, Command::RaiseRules { to: Rules::NEWEST });
+    flood(&mut replica, 0);
+    assert!(list_numbers(&replica).contains(&1));
+    request(&mut replica, put_recipe("other"));
+    assert!(!list_numbers(&replica).contains(&1));
+}
