@@ -20,4 +20,5 @@ mod quotes;
 mod remake;
 mod site;
 mod support;
+mod syslog;
 mod texts;

@@ -13,6 +13,14 @@ pub fn records_before(node: &RaftNode, before: u64, limit: usize) -> io::Result<
     rows.into_iter().rev().take(limit).map(decode).collect()
 }
 
+/// Returns at most `limit` records with numbers above `after` and up to `upto`, oldest first. Record `upto` must already be in the
+/// archive: the sections are read one after another, so a later record could be found without its predecessor.
+pub fn records_between(node: &RaftNode, after: u64, upto: u64, limit: u64) -> io::Result<Vec<(u64, AuditRecord)>> {
+    let limit = limit.min(upto.saturating_sub(after)) as usize;
+    let rows = merge_sections(|section| node.archive_page(Some(&section.archive_key(after)), limit))?;
+    rows.into_iter().take_while(|(number, _)| *number <= upto).take(limit).map(decode).collect()
+}
+
 fn merge_sections(read: impl Fn(Section) -> io::Result<Vec<ArchiveRow>>) -> io::Result<BTreeMap<u64, Vec<u8>>> {
     let mut rows = BTreeMap::new();
     for section in Section::ALL {

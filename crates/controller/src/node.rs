@@ -6,6 +6,7 @@
 
 pub mod backups;
 mod chronicle;
+pub mod syslog;
 pub mod traces;
 
 use std::fs::{File, TryLockError};
@@ -75,6 +76,9 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     services.spawn(http::access::ensure_admin_token(node.clone(), access, services.stop.clone()));
     if let Some(traces) = config.traces.clone() {
         services.spawn(traces::follow(node.clone(), config.kitchen.to_string(), traces, services.stop.clone()));
+    }
+    if let Some(address) = config.access.audit_syslog.clone() {
+        services.spawn(syslog::follow(node.clone(), address, services.stop.clone()));
     }
     if let Some(backup) = config.backup.clone() {
         services.spawn(backups::run(node.clone(), backup, services.stop.clone()));

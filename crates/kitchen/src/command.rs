@@ -122,6 +122,11 @@ pub enum Command {
         /// Hours since 1970.
         hour: u64,
     },
+    /// Records how much of the audit log the syslog server has received. Since rules version 4.
+    NoteAuditSent {
+        /// Number of the last record that was delivered.
+        upto: u64,
+    },
     /// Records an operator's action outside the kitchen's state, such as a change to the cluster. This entry changes only the
     /// audit log.
     NoteAct {

@@ -44,6 +44,7 @@ impl Kitchen {
             | Command::AddToken { .. }
             | Command::RevokeToken { .. }
             | Command::NoteTokenUse { .. }
+            | Command::NoteAuditSent { .. }
             | Command::NoteAct { .. }
             | Command::TakeCharge { .. } => false,
         };

@@ -142,6 +142,9 @@ pub struct Meta {
     /// Sizes of the audit log's sections. Since rules version 4.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub audit_sections: [audit::SectionSize; audit::Section::ALL.len()],
+    /// Number of the last audit record that was delivered to the syslog server. Since rules version 4.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub audit_sent: u64,
     /// Maximum duration of a bake in any oven. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_ms_max: Option<Millis>,
@@ -261,6 +264,7 @@ impl Kitchen {
             Command::AddToken { new, first, actor } => self.add_token(new, *first, actor),
             Command::RevokeToken { token, even_last, actor } => self.revoke_token(token, *even_last, actor),
             Command::NoteTokenUse { token, hour } => self.note_token_use(token, *hour),
+            Command::NoteAuditSent { upto } => Ok(self.note_audit_sent(*upto)),
             Command::NoteAct { .. } => Ok(Reply::Done),
             Command::TakeCharge { node, incarnation, gap_measured, kitchen } => {
                 self.name_kitchen(kitchen);

@@ -55,6 +55,7 @@ impl Command {
             Self::Configure { settings } => settings.since(),
             Self::LimitBakes { .. } | Self::DirectDevice { directive: Directive::HeatOff, .. } => Rules::SAFE_FOOD,
             Self::AddToken { new, .. } if new.role == Role::Shop => Rules::SAFE_FOOD,
+            Self::NoteAuditSent { .. } => Rules::OWNED_HOLDS,
             Self::PlaceOrder(_)
             | Self::CancelOrder { .. }
             | Self::CollectOrder { .. }

@@ -25,12 +25,15 @@ pub struct AccessConfig {
     pub requests_per_s: u64,
     /// Maximum failed authentications per minute from one client address.
     pub failures_per_min: u64,
+    /// Syslog server that receives the audit log over TCP: `host:port`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audit_syslog: Option<String>,
 }
 
 impl Default for AccessConfig {
     fn default() -> Self {
         let (requests_per_s, failures_per_min) = (REQUESTS_PER_S, FAILURES_PER_MIN);
-        Self { mode: Mode::Tokens, admin_token_file: None, requests_per_s, failures_per_min }
+        Self { mode: Mode::Tokens, admin_token_file: None, requests_per_s, failures_per_min, audit_syslog: None }
     }
 }
 
@@ -69,6 +72,10 @@ impl AccessConfig {
             if !(1..=1_000_000).contains(&value) {
                 faults.push(format!("access.{name} is {value}: use 1 to 1000000"));
             }
+        }
+        let is_invalid = |address: &&String| address.contains('/') || !super::check::is_host_and_port(address);
+        if let Some(address) = self.audit_syslog.as_ref().filter(is_invalid) {
+            faults.push(format!("access.audit_syslog is {address:?}: use host:port, such as logs.example:514"));
         }
         faults.extend(self.admin_token_file.as_deref().and_then(|path| read(path).err()));
         faults

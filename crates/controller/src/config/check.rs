@@ -186,7 +186,7 @@ pub(super) fn listen(
     }
 }
 
-fn is_host_and_port(address: &str) -> bool {
+pub(super) fn is_host_and_port(address: &str) -> bool {
     let parts = address.rsplit_once(':').map(|(host, port)| (host, port.parse::<u16>()));
     matches!(parts, Some((host, Ok(port))) if port != 0 && is_host(host))
 }

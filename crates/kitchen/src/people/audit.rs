@@ -106,6 +106,11 @@ impl Kitchen {
         }
     }
 
+    pub(crate) fn note_audit_sent(&mut self, upto: u64) -> Reply {
+        self.meta.audit_sent = self.meta.audit_sent.max(upto);
+        Reply::Done
+    }
+
     /// Describes each order that the main backend cancels or takes back. Since rules version 4.
     fn describe_withdrawals(&self, command: &Command) -> Vec<Description> {
         let Command::FollowBackend(answer) = command else { return Vec::new() };
@@ -182,6 +187,7 @@ fn describe(command: &Command) -> Option<Description> {
         Command::RevokeToken { token, .. } => plain("revoke_token", format!("tokens/{token}")),
         Command::NoteAct { act, .. } => Some(describe_act(act)),
         Command::NoteTokenUse { .. }
+        | Command::NoteAuditSent { .. }
         | Command::TakeCharge { .. }
         | Command::RaiseRules { .. }
         | Command::LimitBakes { .. }

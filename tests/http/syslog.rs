@@ -1,0 +1,60 @@
+//! Tests that the audit log reaches a syslog server without gaps, even if the server or the leader fails.
+
+use std::time::Duration;
+
+use brigade::node::syslog;
+use reqwest::StatusCode;
+use serde_json::{Value, json};
+use tokio::io::AsyncReadExt;
+use tokio::net::{TcpListener, TcpStream};
+use tokio_util::sync::CancellationToken;
+
+use crate::support::{Kitchen, wait_for};
+
+async fn accept(server: &TcpListener) -> TcpStream {
+    tokio::time::timeout(Duration::from_secs(30), server.accept()).await.expect("the leader connects").unwrap().0
+}
+
+/// Reads one connection to its end, and returns the numbers of its records.
+async fn receive(server: &TcpListener) -> Vec<u64> {
+    let (mut text, mut numbers) = (String::new(), Vec::new());
+    accept(server).await.read_to_string(&mut text).await.unwrap();
+    let mut rest = text.as_str();
+    while let Some((length, tail)) = rest.split_once(' ') {
+        let (message, tail) = tail.split_at(length.parse().unwrap());
+        let fields: Vec<&str> = message.splitn(8, ' ').collect();
+        assert_eq!([fields[0], fields[2], fields[3], fields[5]], ["<109>1", "test", "brigade", "audit"]);
+        numbers.push(serde_json::from_str::<Value>(fields[7]).unwrap()["number"].as_u64().unwrap());
+        rest = tail;
+    }
+    numbers
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn delivery_resumes_after_server_outage_and_failover() {
+    let mut kitchen = Kitchen::without_menu(3).await;
+    let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    // These records are in different sections.
+    for action in ["drain", "drain", "undrain"] {
+        kitchen.post(&format!("/v1/kitchen/{action}"), json!({ "actor": "jürgen" })).await.expect(StatusCode::OK);
+    }
+    let stops = [1, 2, 3].map(|id| {
+        let (node, stop) = (kitchen.members[&id].node.clone(), CancellationToken::new());
+        tokio::spawn(syslog::follow(node, server.local_addr().unwrap().to_string(), stop.clone()));
+        stop
+    });
+    // The server dies before it has read the whole batch.
+    accept(&server).await.read_u8().await.unwrap();
+    assert_eq!(receive(&server).await, [1, 2, 3]);
+    let is_noted = || kitchen.members.values().all(|m| m.node.with_kitchen(|k| k.meta().audit_sent == 3));
+    wait_for("the position to be replicated", || is_noted().then_some(())).await;
+
+    kitchen.post("/v1/kitchen/hold", json!({})).await.expect(StatusCode::OK);
+    let _stalled = accept(&server).await;
+    kitchen.post("/v1/kitchen/resume", json!({})).await.expect(StatusCode::OK);
+    let leader = kitchen.leader().await;
+    stops[leader as usize - 1].cancel();
+    kitchen.stop(leader).await;
+    assert_eq!(receive(&server).await, [4, 5]);
+    stops.iter().for_each(CancellationToken::cancel);
+}
