@@ -246,8 +246,9 @@ impl Kitchen {
     }
 
     fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Refusal> {
+        self.check_shop(entry, archive)?;
         match &entry.command {
-            Command::PlaceOrder(new) => self.place_order(new, archive),
+            Command::PlaceOrder(new) => self.place_order(new, self.find_order_owner(entry), archive),
             Command::CancelOrder { order, reason } => self.cancel_order(order, reason, archive),
             Command::CollectOrder { order } => self.collect_order(order, archive),
             Command::PutRecipe { recipe } => self.put_recipe(recipe),

@@ -6,6 +6,7 @@ use brigade_kitchen::OrderId;
 use brigade_protocol::Id as IdText;
 
 use super::Api;
+use super::access::Caller;
 use super::answer::Answer;
 use super::extract::{Id, Plain, Query};
 use super::problems::{Kind, Problem};
@@ -23,9 +24,10 @@ use super::views::history::HistoryView;
 )]
 pub async fn show(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<OrderId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<HistoryView>, Problem> {
     let open = |order: &_, kitchen: &_, _| HistoryView::open(order, kitchen);
-    api.find(query.consistency, &id, open, HistoryView::archived).await
+    api.find(&caller, query.consistency, &id, open, HistoryView::archived).await
 }

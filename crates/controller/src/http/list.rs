@@ -12,6 +12,7 @@ use brigade_replica::ArchiveRow;
 use brigade_web::page_limit;
 
 use super::Api;
+use super::access::Caller;
 use super::answer::Answer;
 use super::extract::{Consistency, Query};
 use super::problems::{Kind, Problem};
@@ -87,19 +88,24 @@ struct Found {
     responses((status = 200, body = OrderPage)),
     extensions(("x-problems" = json!([Kind::Storage]))),
 )]
-pub async fn list(State(api): State<Api>, Query(query): Query<ListQuery>) -> Result<Answer<OrderPage>, Problem> {
+pub async fn list(
+    State(api): State<Api>,
+    caller: Caller,
+    Query(query): Query<ListQuery>,
+) -> Result<Answer<OrderPage>, Problem> {
     let filter = query.status.as_deref().map_or(Ok(StatusFilter::All), str::parse);
     let filter = filter.map_err(|e| Problem::new(Kind::BadQuery, e))?;
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
     let page = Page { filter, limit, cursor: query.cursor, direction: query.order };
     // Read the open orders first. An order that is closed in the meantime is then found twice instead of being missed.
-    let open = api.read(query.consistency, |kitchen, now| page.open(kitchen, now)).await?;
+    let open = api.read(query.consistency, |kitchen, now| page.open(&caller, kitchen, now)).await?;
     if filter.is_open_only() {
         return Ok(open.map(|orders| page.build_page(Found { orders, scanned_upto: None })));
     }
     api.wait_until_written(open.index).await?;
     let reader = api.clone();
-    let closed = tokio::task::spawn_blocking(move || page.closed(&reader)).await.map_err(Problem::storage)??;
+    let closed =
+        tokio::task::spawn_blocking(move || page.closed(&reader, &caller)).await.map_err(Problem::storage)??;
     Ok(open.map(|mut orders| {
         orders.extend(closed.orders);
         page.build_page(Found { orders, scanned_upto: closed.scanned_upto })
@@ -114,10 +120,10 @@ impl Page {
         }
     }
 
-    fn open(&self, kitchen: &Kitchen, now: Millis) -> BTreeMap<u64, OrderView> {
+    fn open(&self, caller: &Caller, kitchen: &Kitchen, now: Millis) -> BTreeMap<u64, OrderView> {
         let mut orders: Vec<_> = kitchen
             .orders()
-            .filter(|o| self.filter.matches(o.status) && self.is_after_cursor(o.number))
+            .filter(|o| self.filter.matches(o.status) && self.is_after_cursor(o.number) && caller.may_see(o))
             .map(|o| (o.number, o))
             .collect();
         orders.sort_unstable_by_key(|(number, _)| *number);
@@ -128,7 +134,7 @@ impl Page {
         orders.into_iter().map(|(number, order)| (number, OrderView::open(order, kitchen, now))).collect()
     }
 
-    fn closed(&self, api: &Api) -> Result<Found, Problem> {
+    fn closed(&self, api: &Api, caller: &Caller) -> Result<Found, Problem> {
         let mut found = Found { orders: BTreeMap::new(), scanned_upto: None };
         let mut key = self.first_key();
         for _ in 0..SCANNED_MAX / self.limit.max(100) {
@@ -144,7 +150,7 @@ impl Page {
                     return Ok(found);
                 };
                 found.scanned_upto = Some(number);
-                found.add(api, number, &value, self.filter)?;
+                found.add(api, caller, number, &value, self.filter)?;
                 if found.orders.len() > self.limit {
                     return Ok(found);
                 }
@@ -177,6 +183,9 @@ impl Page {
         if self.direction == Direction::Newest {
             items.reverse();
         }
+        // Open orders beyond the scanned part of the archive belong on a later page.
+        let next_page = Self { cursor: found.scanned_upto, ..*self };
+        items.retain(|order| found.scanned_upto.is_none() || !next_page.is_after_cursor(order.number));
         let more = items.len() > self.limit;
         items.truncate(self.limit);
         let last = items.last().map(|o| o.number);
@@ -187,12 +196,13 @@ impl Page {
 }
 
 impl Found {
-    fn add(&mut self, api: &Api, number: u64, id: &[u8], filter: StatusFilter) -> Result<(), Problem> {
+    fn add(&mut self, api: &Api, caller: &Caller, number: u64, id: &[u8], filter: StatusFilter) -> Result<(), Problem> {
         let id = std::str::from_utf8(id).ok().and_then(|id| OrderId::try_from(id.to_owned()).ok());
         let id =
             id.ok_or_else(|| Problem::storage(format!("the archive has an invalid order ID for number {number}")))?;
         // An order that was returned to the backend and assigned again has a new number. Its old number is skipped here.
-        let is_it = |a: &ArchivedOrder| a.order.number == number && filter.matches(a.order.status);
+        let is_it =
+            |a: &ArchivedOrder| a.order.number == number && filter.matches(a.order.status) && caller.may_see(&a.order);
         if let Some(archived) = api.archived(&id)?.filter(is_it) {
             self.orders.insert(number, OrderView::archived(&archived));
         }

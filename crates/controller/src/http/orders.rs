@@ -12,6 +12,7 @@ use brigade_kitchen::{ArchivedOrder, Command, Kitchen, Millis, NewOrder, Order, 
 use brigade_protocol::Id as IdText;
 
 use super::Api;
+use super::access::Caller;
 use super::answer::Answer;
 use super::extract::{Consistency, Existing, Id, Json, MaybeJson, Plain, Query, key_of};
 use super::problems::{Kind, Problem};
@@ -144,10 +145,11 @@ pub async fn create(
 )]
 pub async fn show(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<OrderId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<OrderView>, Problem> {
-    api.find(query.consistency, &id, OrderView::open, OrderView::archived).await
+    api.find(&caller, query.consistency, &id, OrderView::open, OrderView::archived).await
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.
@@ -217,16 +219,19 @@ pub async fn collect(
 }
 
 impl Api {
-    /// Returns an open or archived order, read with the given consistency.
+    /// Returns an open or archived order, read with the given consistency. An order that the caller may not see is reported as unknown.
     pub(super) async fn find<T>(
         &self,
+        caller: &Caller,
         consistency: Consistency,
         id: &OrderId,
         open: impl FnOnce(&Order, &Kitchen, Millis) -> T,
         closed: impl FnOnce(&ArchivedOrder) -> T,
     ) -> Result<Answer<T>, Problem> {
         let staleness = self.read(consistency, |_, _| ()).await?.staleness;
-        let found = self.find_here(id, open, closed).await?;
+        let open = |order: &Order, kitchen: &Kitchen, now| caller.may_see(order).then(|| open(order, kitchen, now));
+        let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| closed(archived));
+        let found = self.find_here(id, open, closed).await?.or(|| unknown(id))?;
         Ok(Answer { staleness, ..found })
     }
 

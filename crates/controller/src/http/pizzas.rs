@@ -8,6 +8,7 @@ use brigade_kitchen::order::archive_number_key;
 use brigade_kitchen::{ArchivedOrder, Command, Kitchen, Millis, Order, OrderId, PizzaId};
 
 use super::Api;
+use super::access::Caller;
 use super::answer::Answer;
 use super::extract::{Id, Json, PizzaPath, Plain, Query};
 use super::problems::{Kind, Problem};
@@ -26,15 +27,16 @@ use super::views::pizza::PizzaView;
 )]
 pub async fn show(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<PizzaId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<PizzaView>, Problem> {
-    let seen = api.read(query.consistency, |kitchen, now| find_open(id, kitchen, now)).await?;
+    let seen = api.read(query.consistency, |kitchen, now| find_open(&caller, id, kitchen, now)).await?;
     if seen.body.is_some() {
         return seen.or(|| unknown(id));
     }
     api.wait_until_written(seen.index).await?;
-    let archived = find_archived(&api, id)?;
+    let archived = find_archived(&api, &caller, id)?;
     seen.map(|_| archived).or(|| unknown(id))
 }
 
@@ -99,10 +101,15 @@ fn find_current(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView
     kitchen.pizza(*current).map(|p| PizzaView::of(p, now))
 }
 
-fn find_open(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
-    let current = || kitchen.pizza(id).map(|p| PizzaView::of(p, now));
-    let order = || kitchen.orders().find(|o| o.number == id.order);
-    current().or_else(|| find_discarded(id, order()?, now))
+fn find_open(caller: &Caller, id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
+    let order = find_open_order(caller, id, kitchen)?;
+    kitchen.pizza(id).map(|p| PizzaView::of(p, now)).or_else(|| find_discarded(id, order, now))
+}
+
+/// Returns the pizza's order if the order is open and the caller may see it.
+pub(super) fn find_open_order<'a>(caller: &Caller, id: PizzaId, kitchen: &'a Kitchen) -> Option<&'a Order> {
+    let of_current = kitchen.pizza(id).and_then(|pizza| kitchen.order(&pizza.order));
+    of_current.or_else(|| kitchen.orders().find(|o| o.number == id.order)).filter(|order| caller.may_see(order))
 }
 
 /// Returns the pizza's order if the order is closed.
@@ -112,8 +119,9 @@ fn find_closed_order(api: &Api, id: PizzaId) -> Result<Option<ArchivedOrder>, Pr
     Ok(order.map(|o| api.archived(&o)).transpose()?.flatten())
 }
 
-fn find_archived(api: &Api, id: PizzaId) -> Result<Option<PizzaView>, Problem> {
-    let Some(ArchivedOrder { order, pizzas }) = find_closed_order(api, id)? else { return Ok(None) };
+fn find_archived(api: &Api, caller: &Caller, id: PizzaId) -> Result<Option<PizzaView>, Problem> {
+    let visible = find_closed_order(api, id)?.filter(|archived| caller.may_see(&archived.order));
+    let Some(ArchivedOrder { order, pizzas }) = visible else { return Ok(None) };
     let now = order.ended_at.unwrap_or(order.placed_at);
     let current = pizzas.iter().find(|p| p.id == id).map(|p| PizzaView::of(p, now));
     Ok(current.or_else(|| find_discarded(id, &order, now)))

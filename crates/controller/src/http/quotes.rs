@@ -7,9 +7,11 @@ use brigade_kitchen::{DeviceId, Kitchen, Millis, PizzaId, Refusal};
 use brigade_protocol::Id as IdText;
 
 use super::Api;
+use super::access::Caller;
 use super::answer::Answer;
 use super::extract::{Consistency, Id, Json, PizzaPath, Plain, Query};
 use super::orders::NewOrderBody;
+use super::pizzas::find_open_order;
 use super::problems::{Kind, Problem};
 use super::views::Items;
 use super::views::quote::{QuoteView, WhyView};
@@ -86,10 +88,13 @@ pub async fn explain_device(
 )]
 pub async fn explain_pizza(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<PizzaId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<Items<WhyView>>, Problem> {
-    let read = api.read(query.consistency, |kitchen, _| kitchen.explain_pizza(id));
+    let read = api.read(query.consistency, |kitchen, _| {
+        find_open_order(&caller, id, kitchen).and_then(|_| kitchen.explain_pizza(id))
+    });
     let unknown =
         || Problem::new(Kind::UnknownPizza, format!("no open order has a pizza {id}")).with("pizza", id.to_string());
     let answer = read.await?.or(unknown)?;

@@ -95,7 +95,7 @@ impl Kitchen {
         };
         match self.admit(&new) {
             Ok(()) => {
-                self.add_order(&new, Some(Assignment::new(assigned.assignment)));
+                self.add_order(&new, Some(Assignment::new(assigned.assignment)), None);
                 Reply::Placed { number: self.meta.index, created: true }
             }
             Err(refusal) => {

@@ -8,6 +8,7 @@ pub mod pizza;
 pub mod placing;
 mod queue;
 mod remake;
+mod shops;
 mod spoil;
 
 use std::collections::{BTreeMap, BTreeSet};

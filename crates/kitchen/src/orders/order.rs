@@ -110,6 +110,9 @@ pub struct Order {
     /// Order number: the index of the log entry that accepted it.
     pub number: u64,
     pub source: Source,
+    /// Name of the token that placed a local order. Since rules version 4.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub placed_by: Option<String>,
     /// The backend's assignment. None for a local order.
     #[serde(default)]
     pub assignment: Option<Assignment>,

@@ -12,7 +12,12 @@ use crate::rows::{Archive, Row, decode, encode};
 use crate::{Kitchen, PizzaId};
 
 impl Kitchen {
-    pub(crate) fn place_order(&mut self, new: &NewOrder, archive: &dyn Archive) -> Result<Reply, Refusal> {
+    pub(crate) fn place_order(
+        &mut self,
+        new: &NewOrder,
+        placed_by: Option<String>,
+        archive: &dyn Archive,
+    ) -> Result<Reply, Refusal> {
         if let Some(known) = self.known_order(&new.id, archive) {
             if known.is_same(new) {
                 return Ok(Reply::Placed { number: known.number, created: false });
@@ -20,14 +25,14 @@ impl Kitchen {
             return Err(Refusal::IdempotencyKeyReused { order: new.id.clone() });
         }
         self.admit(new)?;
-        self.add_order(new, None);
+        self.add_order(new, None, placed_by);
         Ok(Reply::Placed { number: self.meta.index, created: true })
     }
 
     /// Adds an order and its pizzas to the state.
-    pub(crate) fn add_order(&mut self, new: &NewOrder, assignment: Option<Assignment>) {
+    pub(crate) fn add_order(&mut self, new: &NewOrder, assignment: Option<Assignment>, placed_by: Option<String>) {
         let now = self.meta.now;
-        let mut order = self.new_order(new, assignment);
+        let mut order = self.new_order(new, assignment, placed_by);
         let mut pizzas = Vec::with_capacity(new.items.len());
         for (item, recipe) in new.items.iter().enumerate() {
             let id = PizzaId { order: order.number, item: item as u16, generation: 0 };
@@ -45,12 +50,13 @@ impl Kitchen {
         }
     }
 
-    fn new_order(&self, new: &NewOrder, assignment: Option<Assignment>) -> Order {
+    fn new_order(&self, new: &NewOrder, assignment: Option<Assignment>, placed_by: Option<String>) -> Order {
         let now = self.meta.now;
         Order {
             id: new.id.clone(),
             number: self.meta.index,
             source: if assignment.is_some() { Source::Backend } else { Source::Local },
+            placed_by,
             assignment,
             items: new.items.clone(),
             priority: new.priority,
@@ -104,7 +110,7 @@ impl Kitchen {
         }
     }
 
-    fn known_order(&self, id: &OrderId, archive: &dyn Archive) -> Option<Order> {
+    pub(super) fn known_order(&self, id: &OrderId, archive: &dyn Archive) -> Option<Order> {
         self.orders.get(id).cloned().or_else(|| archived_order(archive, id).map(|a| a.order))
     }
 

@@ -38,6 +38,11 @@ pub struct AuditContext {
 }
 
 impl AuditContext {
+    /// Returns the verified part of the actor. None if the API requires no token.
+    pub fn token_name(&self) -> Option<&str> {
+        self.role.and(self.actor.split(':').next())
+    }
+
     /// Returns the actor and the reason as one string, for events that have no field for the reason.
     pub fn signature(&self) -> String {
         let Self { actor, reason, .. } = self;

@@ -19,7 +19,7 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
-use brigade_kitchen::{Role, TokenHash, TokenId};
+use brigade_kitchen::{Order, Role, TokenHash, TokenId};
 use brigade_net::clock::{boottime_ms, wall_ms};
 use brigade_web::{Peer, bearer};
 
@@ -82,6 +82,11 @@ impl Caller {
             Self::Configured => Some(CONFIGURED_ADMIN),
             Self::Holder { name, .. } => Some(name),
         }
+    }
+
+    /// Returns false if the caller is a shop and the order is not its own.
+    pub fn may_see(&self, order: &Order) -> bool {
+        self.role() != Some(Role::Shop) || self.name().is_some_and(|shop| order.belongs_to(shop))
     }
 
     /// Returns the actor for the audit log: the token's name, followed by a colon and the name that the caller gave. Token names contain no

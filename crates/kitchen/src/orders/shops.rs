@@ -1,0 +1,36 @@
+//! Keeps shops apart: a token with the role `shop` can see and change only the orders that were placed under its name.
+
+use crate::{Archive, AuditContext, Command, Entry, Kitchen, Order, Refusal, Role, Rules, Source};
+
+impl Order {
+    /// Returns true if this shop may see and change the order. Local orders from before rules version 4 have no owner. They remain
+    /// available to all shops, so that an upgrade does not take open orders away from them.
+    pub fn belongs_to(&self, shop: &str) -> bool {
+        self.source == Source::Local && self.placed_by.as_deref().is_none_or(|owner| owner == shop)
+    }
+}
+
+impl Kitchen {
+    /// Returns the owner for an order that this entry places.
+    pub(crate) fn find_order_owner(&self, entry: &Entry) -> Option<String> {
+        let caller = entry.asked.as_ref().filter(|_| self.rules() >= Rules::OWNED_HOLDS);
+        caller.and_then(AuditContext::token_name).map(str::to_owned)
+    }
+
+    /// Refuses a shop's command if it concerns another caller's order.
+    pub(crate) fn check_shop(&self, entry: &Entry, archive: &dyn Archive) -> Result<(), Refusal> {
+        let is_shop = entry.asked.as_ref().is_some_and(|caller| caller.role == Some(Role::Shop));
+        let Some(shop) = self.find_order_owner(entry).filter(|_| is_shop) else { return Ok(()) };
+        let is_foreign = |id| self.known_order(id, archive).is_some_and(|order| !order.belongs_to(&shop));
+        match &entry.command {
+            Command::PlaceOrder(new) if is_foreign(&new.id) => {
+                Err(Refusal::IdempotencyKeyReused { order: new.id.clone() })
+            }
+            Command::CancelOrder { order, .. } | Command::CollectOrder { order } if is_foreign(order) => {
+                Err(Refusal::UnknownOrder { order: order.clone() })
+            }
+            // The API accepts no other commands from shops.
+            _ => Ok(()),
+        }
+    }
+}
