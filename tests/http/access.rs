@@ -166,17 +166,21 @@ async fn forwarded_write_preserves_caller_role_and_name() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn last_admin_token_cannot_be_revoked() {
+async fn first_token_can_be_revoked_only_by_root_and_never_last() {
     let kitchen = Kitchen::with_access(1, Options { admin: None, ..closed() }).await;
     let dir = tempfile::tempdir().unwrap();
     let token = first_token(&kitchen, dir.path()).await;
     let tokens = get(&kitchen, 1, &token, "/v1/tokens").await.expect(StatusCode::OK);
     let path = format!("/v1/tokens/{}", tokens["items"][0]["id"].as_str().unwrap());
     ask(&kitchen, 1, &token, Method::DELETE, &path, None).await.problem(409, "last-admin");
-    let body = json!({ "name": "root", "role": "admin" });
-    let request = client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(&token).header("idempotency-key", "root");
-    let root = send(request.json(&body)).await.expect(StatusCode::CREATED)["token"].as_str().unwrap().to_owned();
-    ask(&kitchen, 1, &root, Method::DELETE, &path, None).await.expect(StatusCode::OK);
+    let body = json!({ "name": "admin", "role": "admin" });
+    let request = client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(&token).header("idempotency-key", "first-0");
+    // This token imitates the name, ID and author of the first one.
+    let request = request.header("brigade-actor", "node-1");
+    let other = send(request.json(&body)).await.expect(StatusCode::CREATED)["token"].as_str().unwrap().to_owned();
+    ask(&kitchen, 1, &other, Method::POST, "/v1/tokens", Some(body)).await.problem(403, "forbidden");
+    ask(&kitchen, 1, &other, Method::DELETE, &path, None).await.problem(403, "forbidden");
+    ask(&kitchen, 1, &token, Method::DELETE, &path, None).await.expect(StatusCode::OK);
     get(&kitchen, 1, &token, "/v1/access").await.problem(401, "unauthenticated");
 }
 

@@ -74,7 +74,7 @@ async fn each_role_can_change_only_permitted_resources() {
         (Role::Operator, &["orders", "holds"]),
         (Role::Shop, &["orders"]),
         (Role::Backend, &["orders"]),
-        (Role::Admin, &["orders", "recipes", "settings", "holds", "tokens"]),
+        (Role::Admin, &["orders", "recipes", "settings", "holds"]),
     ];
     assert_eq!(expected.len(), Role::ALL.len());
     for (role, resources) in expected {

@@ -134,7 +134,9 @@ fn hint(word: &str) -> Option<&'static str> {
         ),
         "held-by-other" => Some("make sure that nobody is at the machine, then add --override 'OWNER' --reason TEXT"),
         "unknown-token" => Some("brigade ctl tokens list"),
-        "last-admin" => Some("brigade ctl tokens add --role admin --name NAME"),
+        "last-admin" => {
+            Some("set access.admin_token_file on every node first, so that the kitchen still has a root token")
+        }
         "no-quorum" | "no-leader" | "quorum-at-risk" | "nobody-else" => {
             Some("brigade ctl cluster status shows which replicas are up")
         }

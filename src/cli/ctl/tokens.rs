@@ -13,6 +13,8 @@ pub enum Tokens {
     /// List tokens with owner, role and last use, but without the secrets.
     List,
     /// Add a token and print it; it can't be shown again.
+    ///
+    /// Requires a root token: the first or the configured admin token.
     Add(Add),
     /// Revoke a token with immediate effect.
     Revoke {
@@ -49,7 +51,7 @@ pub enum Role {
     Shop,
     /// Can use only the endpoint for the main backend (poll mode)
     Backend,
-    /// Can do everything, including managing replicas, settings and tokens
+    /// Can do everything except add tokens and change the cluster's members
     Admin,
 }
 
@@ -92,7 +94,8 @@ pub async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), 
 fn list(answer: &Value) -> String {
     let row = |t: &Value| {
         let ends = if t["ended"] == true { format!("{} (expired)", text(t, "/ends_at")) } else { text(t, "/ends_at") };
-        [text(t, "/id"), text(t, "/name"), text(t, "/role"), text(t, "/added_at"), ends, text(t, "/last_used")]
+        let role = if t["root"] == true { "admin (root)".to_owned() } else { text(t, "/role") };
+        [text(t, "/id"), text(t, "/name"), role, text(t, "/added_at"), ends, text(t, "/last_used")]
     };
     table(["TOKEN", "NAME", "ROLE", "ADDED", "EXPIRES", "LAST USED (HOUR)"], items(answer).iter().map(row))
 }

@@ -139,6 +139,12 @@ impl Problem {
         Self::new(Kind::NoLeader, "an election usually takes less than a second: try again").not_applied()
     }
 
+    /// Returns the problem for a request that is reserved for root tokens.
+    pub fn needs_root() -> Self {
+        let detail = "this request needs a root token: use the kitchen's first admin token, or the one in access.admin_token_file";
+        Self::new(Kind::Forbidden, detail)
+    }
+
     /// Returns the problem for a write that may or may not have been applied.
     pub fn outcome_unknown() -> Self {
         let detail = "the request timed out, and may or may not have been applied. It is safe to repeat it with the same ID or key";

@@ -67,7 +67,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
 /// `POST /v1/tokens`: adds an API token and returns its secret.
 ///
 /// The secret is shown only in this response, with status 201. If the request is repeated with the same key, the response has status 200 and contains
-/// no secret.
+/// no secret. Only a root token can add tokens.
 #[utoipa::path(
     post,
     path = "/v1/tokens",
@@ -127,10 +127,14 @@ pub async fn add(
 )]
 pub async fn revoke(
     State(api): State<Api>,
+    caller: Caller,
     requester: Requester,
     Id(Existing(id)): Id<Existing<TokenId>>,
 ) -> Result<Answer<TokenView>, Problem> {
     let known = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
+    if known.body.as_ref().is_some_and(|token| token.root) && !caller.is_root() {
+        return Err(Problem::needs_root());
+    }
     let even_last = api.sources().access.admin.is_some();
     let asked = requester.context_from_headers()?;
     let actor = asked.actor.clone();

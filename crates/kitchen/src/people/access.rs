@@ -31,7 +31,7 @@ pub enum Role {
     Shop,
     /// Can exchange orders and outcomes with the kitchen. Intended for the main backend in poll mode.
     Backend,
-    /// Can do everything, including changes to replicas, settings and tokens.
+    /// Can also change settings and revoke tokens. The API lets only root tokens add tokens or change the cluster's members.
     Admin,
 }
 

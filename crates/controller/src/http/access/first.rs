@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use brigade_kitchen::{Command, NewToken, Role};
+use brigade_kitchen::{Command, NewToken, Role, Token};
 use brigade_net::files;
 use brigade_replica::RaftNode;
 
@@ -25,6 +25,17 @@ pub const FILE: &str = "admin-token";
 
 /// Delay before retrying a failed proposal or file write.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Prefixes of the first token's ID and of its author's name.
+const ID_PREFIX: &str = "first-";
+const AUTHOR_PREFIX: &str = "node-";
+
+/// Returns true for a first token, including one from an earlier release. A token that is added through the API can't match,
+/// because the name of its author begins with `admin`.
+pub fn is_first_token(token: &Token) -> bool {
+    let is_generated = token.new.id.as_str().starts_with(ID_PREFIX) && token.added_by.starts_with(AUTHOR_PREFIX);
+    is_generated && token.new.role == Role::Admin && token.new.name == CONFIGURED_ADMIN
+}
 
 /// Ensures that the kitchen has an admin token. Runs until it has one or until `stop` is cancelled.
 pub async fn ensure_admin_token(node: RaftNode, options: Options, stop: CancellationToken) {
@@ -80,7 +91,7 @@ async fn add(node: &RaftNode, dir: &Path, generated: &mut Option<NewToken>) -> i
         Some(new) => new,
         None => generated.insert(generate(dir).await?),
     };
-    let actor = format!("node-{}", node.node_id());
+    let actor = format!("{AUTHOR_PREFIX}{}", node.node_id());
     let proposed = node.propose(Command::AddToken { new: new.clone(), first: true, actor }, None).await;
     proposed.map(drop).map_err(io::Error::other)
 }
@@ -92,6 +103,6 @@ async fn generate(dir: &Path) -> io::Result<NewToken> {
     tokio::task::spawn_blocking(move || files::replace(&path, format!("{token}\n"), files::PRIVATE))
         .await
         .map_err(io::Error::other)??;
-    let id = format!("first-{:08x}", rand::random::<u32>()).parse().expect("the text is a valid ID");
+    let id = format!("{ID_PREFIX}{:08x}", rand::random::<u32>()).parse().expect("the text is a valid ID");
     Ok(NewToken { id, name: CONFIGURED_ADMIN.to_owned(), role: Role::Admin, hash, life_ms: None })
 }

@@ -28,7 +28,7 @@ use super::forward;
 use super::page;
 use super::problems::{Kind, Problem};
 
-pub use first::ensure_admin_token;
+pub use first::{ensure_admin_token, is_first_token};
 pub use limit::{Bucket, Limiter};
 pub use options::{FAILURES_PER_MIN, Mode, Options, REQUESTS_PER_S};
 pub use routes::{OPEN, RULES, Rule, Who, who};
@@ -53,6 +53,8 @@ pub enum Caller {
         /// Name of the token's owner.
         name: String,
         role: Role,
+        /// True for the kitchen's first token.
+        is_root: bool,
         /// Wall-clock time when the token expires, in milliseconds. None if it never expires.
         ends_wall: Option<u64>,
         /// Hour of the token's last recorded use.
@@ -82,6 +84,16 @@ impl Caller {
             Self::Configured => Some(CONFIGURED_ADMIN),
             Self::Holder { name, .. } => Some(name),
         }
+    }
+
+    /// Returns true if the caller has a root token: the first or the configured admin token.
+    pub fn is_root(&self) -> bool {
+        matches!(self, Self::Unrestricted | Self::Configured | Self::Holder { is_root: true, .. })
+    }
+
+    /// Returns true if the caller is among the permitted callers of a route.
+    pub fn is_among(&self, who: Who) -> bool {
+        self.is_root() || self.role().is_some_and(|role| who.has(role))
     }
 
     /// Returns false if the caller is a shop and the order is not its own.
@@ -150,7 +162,7 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     api.limit(&caller)?;
     api.note_use(&caller, request.headers());
     // Unknown paths need no role check, because they only return an error.
-    let allowed = path.is_none_or(|path| caller.role().is_some_and(|role| who(request.method(), path).has(role)));
+    let allowed = path.is_none_or(|path| caller.is_among(who(request.method(), path)));
     if allowed { Ok(caller) } else { Err(forbidden(request, &caller)) }
 }
 
@@ -163,10 +175,13 @@ fn forbidden(request: &Request, caller: &Caller) -> Problem {
     let (name, role) = (caller.name().unwrap_or_default(), caller.role().map_or("none", Role::as_str));
     let (method, path) = (request.method(), request.uri().path());
     tracing::warn!(name, role, %method, path, "Rejected {method} {path} from {name}: the role {role} does not allow it");
-    let wanted = request.extensions().get::<MatchedPath>().map(|path| who(method, path.as_str()).words());
+    let wanted = request.extensions().get::<MatchedPath>().map(|path| who(method, path.as_str()));
+    if wanted == Some(Who::Root) {
+        return Problem::needs_root().with("role", role);
+    }
     let detail = format!(
         "the token of {name} has the role {role}, but the request needs one of these roles: {}",
-        wanted.unwrap_or_default()
+        wanted.map(Who::words).unwrap_or_default()
     );
     Problem::new(Kind::Forbidden, detail).with("role", role)
 }
@@ -195,6 +210,7 @@ impl Api {
                 token: known.new.id.clone(),
                 name: known.new.name.clone(),
                 role: known.new.role,
+                is_root: is_first_token(known),
                 ends_wall: known.ends_wall(),
                 used_hour: known.used_hour,
             })
@@ -280,7 +296,14 @@ mod tests {
 
     fn holder(name: &str, ends_wall: Option<u64>) -> Caller {
         let token = "t1".parse().unwrap();
-        Caller::Holder { token, name: name.to_owned(), role: Role::Operator, ends_wall, used_hour: None }
+        Caller::Holder {
+            token,
+            name: name.to_owned(),
+            role: Role::Operator,
+            is_root: false,
+            ends_wall,
+            used_hour: None,
+        }
     }
 
     #[test]

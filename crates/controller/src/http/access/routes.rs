@@ -13,6 +13,9 @@ pub enum Who {
     Anyone,
     /// Callers with one of these roles. Admins are always included.
     Roles(&'static [Role]),
+    /// Only root tokens, so that the thief of an ordinary admin token can't gain access that outlasts its revocation. This includes
+    /// membership changes, because a replica can write to the log and sees the tokens of forwarded requests.
+    Root,
 }
 
 impl Who {
@@ -20,6 +23,7 @@ impl Who {
     pub fn has(self, role: Role) -> bool {
         match self {
             Self::Anyone => true,
+            Self::Root => false,
             Self::Roles(roles) => role == Role::Admin || roles.contains(&role),
         }
     }
@@ -28,6 +32,7 @@ impl Who {
     pub fn words(self) -> String {
         match self {
             Self::Anyone => "anyone".to_owned(),
+            Self::Root => "root".to_owned(),
             Self::Roles(_) => {
                 let words: Vec<&str> = Role::ALL.into_iter().filter(|r| self.has(*r)).map(Role::as_str).collect();
                 words.join(", ")
@@ -107,14 +112,14 @@ pub const RULES: [Rule; 55] = [
     ("PUT", "/v1/backend/exchange", EXCHANGE),
     ("GET", "/v1/cluster", READ_KITCHEN),
     ("POST", "/v1/cluster/transfer", ADMIN_ONLY),
-    ("POST", "/v1/cluster/join", ADMIN_ONLY),
-    ("POST", "/v1/cluster/leave", ADMIN_ONLY),
+    ("POST", "/v1/cluster/join", Who::Root),
+    ("POST", "/v1/cluster/leave", Who::Root),
     ("GET", "/v1/cluster/backup", ADMIN_ONLY),
-    ("POST", "/v1/cluster/replace", ADMIN_ONLY),
+    ("POST", "/v1/cluster/replace", Who::Root),
     ("POST", "/v1/cluster/maintenance", ADMIN_ONLY),
     ("GET", "/v1/audit", OPERATE),
     ("GET", "/v1/tokens", ADMIN_ONLY),
-    ("POST", "/v1/tokens", ADMIN_ONLY),
+    ("POST", "/v1/tokens", Who::Root),
     ("DELETE", "/v1/tokens/{id}", ADMIN_ONLY),
 ];
 

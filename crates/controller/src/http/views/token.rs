@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::http::access::{Caller, OPEN, RULES};
+use crate::http::access::{Caller, OPEN, RULES, is_first_token};
 use brigade_kitchen::Token;
 
 use super::time::rfc3339;
@@ -19,6 +19,8 @@ pub struct TokenView {
     /// Role of the token. It determines which requests are allowed.
     #[schema(value_type = TokenRoleWord)]
     pub role: &'static str,
+    /// Whether this is a root token. Only root tokens can add tokens and change the cluster's members.
+    pub root: bool,
     /// Time when the token was added (RFC 3339, UTC).
     pub added_at: String,
     /// Name of the person or program that added the token.
@@ -38,6 +40,7 @@ impl TokenView {
             id: token.new.id.to_string(),
             name: token.new.name.clone(),
             role: token.new.role.as_str(),
+            root: is_first_token(token),
             added_at: rfc3339(token.added_wall),
             added_by: token.added_by.clone(),
             ends_at: token.ends_wall().map(rfc3339),
@@ -83,7 +86,7 @@ pub struct AccessView {
 impl AccessView {
     pub fn of(caller: &Caller, open: bool) -> Self {
         let role = caller.role();
-        let rules = OPEN.iter().chain(&RULES).filter(|(_, _, who)| role.is_some_and(|role| who.has(role)));
+        let rules = OPEN.iter().chain(&RULES).filter(|(_, _, who)| caller.is_among(*who));
         let ends_wall = match caller {
             Caller::Holder { ends_wall, .. } => *ends_wall,
             Caller::Unrestricted | Caller::Unknown | Caller::Configured => None,
