@@ -22,3 +22,4 @@ mod site;
 mod support;
 mod syslog;
 mod texts;
+mod thieves;

@@ -113,6 +113,9 @@ pub async fn follow_answer(
 /// the kitchen ignore all later configurations.
 const VERSIONS_MAX: u64 = 10_000;
 
+/// Maximum assignment lease: one day. A lease is never shortened, so one excessive value would otherwise apply forever.
+const LEASE_MS_MAX: Millis = 86_400_000;
+
 /// Rejects a response if it acknowledges data that was never sent, or if its configuration version is impossibly high.
 fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
     let meta = kitchen.meta();
@@ -179,7 +182,7 @@ fn follow(
     });
     let standing = &kitchen.meta().backend;
     let follow = BackendAnswer {
-        lease_until: answer.as_of + answer.lease_ms.saturating_sub(margin_ms),
+        lease_until: answer.as_of + answer.lease_ms.min(LEASE_MS_MAX).saturating_sub(margin_ms),
         acknowledged: answer.acknowledged,
         logged: answer.logs_acknowledged.filter(|index| *index > standing.logged),
         revoked: answer.revoked.iter().filter_map(here).collect(),
