@@ -46,6 +46,7 @@ pub async fn absorb(
     let before = row.clone();
     let mut absorbed = Absorbed::unchanged(row);
     begin_series(&mut absorbed.row, request);
+    skip_deleted_outcomes(&mut absorbed.row, request);
     absorb_outcomes(connection, &mut absorbed, &request.outcomes, wall).await?;
     absorb_report(&mut absorbed, request);
     let upto = absorbed.row.logs_cursor;
@@ -72,6 +73,17 @@ fn begin_series(row: &mut KitchenRow, request: &ExchangeRequest) {
     tracing::warn!(%kitchen, series = %request.series, "Kitchen {kitchen} started a new series of outcomes at number {}", request.first);
     row.series = request.series.to_string();
     (row.cursor, row.logs_cursor) = (request.first.saturating_sub(1), 0);
+}
+
+/// Stops waiting for outcomes that the kitchen has deleted, because another caller acknowledged them. The response repeats each open
+/// assignment that the kitchen no longer holds, so the kitchen reports those results again.
+fn skip_deleted_outcomes(row: &mut KitchenRow, request: &ExchangeRequest) {
+    let (kitchen, cursor, deleted) = (&row.registration.id, row.cursor, request.first.saturating_sub(1));
+    if deleted > cursor {
+        tracing::error!(%kitchen, "Kitchen {kitchen} deleted its outcomes up to {deleted}, but only {cursor} arrived: check for a stolen token");
+        metrics::counter!("brigade_backend_outcomes_total", "result" => "gap").increment(1);
+        row.cursor = deleted;
+    }
 }
 
 async fn absorb_outcomes(

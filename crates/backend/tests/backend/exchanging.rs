@@ -31,8 +31,17 @@ both! {
         let outcome = |number| Outcome { number, wall: 0, news: News::Kitchen { status: "NORMAL".to_owned() } };
         let at = |first, outcomes| ExchangeRequest { first, outcomes, ..line.kitchen.request() };
         assert_eq!(line.send(&at(1, vec![outcome(1), outcome(3)]), 0).await.acknowledged, 1);
-        assert_eq!(line.send(&at(3, vec![outcome(3)]), 0).await.acknowledged, 1);
         assert_eq!(line.send(&at(1, vec![outcome(1), outcome(2), outcome(3)]), 0).await.acknowledged, 3);
+    }
+
+    async fn outcomes_acknowledged_by_thief_do_not_block_later_ones(site: Site) {
+        let mut line = site.first.register("k1").await;
+        site.first.place("o1").await;
+        line.turn(0).await;
+        line.kitchen.feed.clear();
+        line.kitchen.report_progress(&id("o1"), Progress::Ready);
+        assert_eq!(line.turn(0).await.acknowledged, 2);
+        assert_eq!(site.first.get("/v1/orders/o1").await["status"], "READY");
     }
 
     async fn outcome_numbers_restart_with_new_series(site: Site) {
