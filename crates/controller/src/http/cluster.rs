@@ -126,7 +126,7 @@ pub struct TransferBody {
     tag = "cluster",
     request_body = Option<TransferBody>,
     responses((status = 200, body = TransferView)),
-    extensions(("x-problems" = json!([Kind::NoSuchVoter, Kind::TransferFailed]))),
+    extensions(("x-problems" = json!([Kind::NoSuchVoter, Kind::NobodyElse, Kind::TransferFailed]))),
 )]
 pub async fn transfer(
     State(api): State<Api>,
