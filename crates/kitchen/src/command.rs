@@ -24,10 +24,17 @@ pub struct Entry {
     pub wall: u64,
     /// Epoch of the tenure in which the command was proposed. None for requests from clients and operators.
     pub epoch: Option<Epoch>,
-    /// API caller and stated reason. Used only for the audit log.
+    /// API caller and stated reason. Used for the audit log and, since rules version 4, to check ownership.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub asked: Option<AuditContext>,
     pub command: Command,
+}
+
+impl Entry {
+    /// Returns the API caller, or a caller named `actor` if the entry did not come through the API.
+    pub(crate) fn caller_or(&self, actor: &str) -> AuditContext {
+        self.asked.clone().unwrap_or_else(|| AuditContext { actor: actor.to_owned(), ..AuditContext::default() })
+    }
 }
 
 /// Maximum lead time that can be promised for an order: one day.
@@ -114,6 +121,11 @@ pub enum Command {
         token: TokenId,
         /// Hours since 1970.
         hour: u64,
+    },
+    /// Records how much of the audit log the syslog server has received. Since rules version 4.
+    NoteAuditSent {
+        /// Number of the last record that was delivered.
+        upto: u64,
     },
     /// Records an operator's action outside the kitchen's state, such as a change to the cluster. This entry changes only the
     /// audit log.

@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 pub use backend::{assignment, feed};
 pub use devices::{ceiling, device, learned};
 pub use orders::{food_safety, order, pizza, placing};
-pub use people::{access, audit, incident};
+pub use people::{access, audit, holds, incident};
 pub use schedule::limit;
 pub use state::{invariants, rows, table};
 pub use work::{attempt, disputes, outbox};
@@ -38,10 +38,11 @@ pub use access::{NewToken, Role, Token, TokenHash};
 pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
 pub use audit::{AuditContext, AuditOutcome, AuditRecord};
-pub use brigade_types::{ids, report, vocabulary};
+pub use brigade_types::{ids, report, text, vocabulary};
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
 pub use event::Event;
+pub use holds::{Hold, HoldTarget};
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
 pub use in_charge::InCharge;
 pub use incident::{Decision, Incident, Question};
@@ -138,6 +139,12 @@ pub struct Meta {
     /// Sequence number of the last record in the audit log.
     #[serde(default)]
     pub audited: u64,
+    /// Sizes of the audit log's sections. Since rules version 4.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub audit_sections: [audit::SectionSize; audit::Section::ALL.len()],
+    /// Number of the last audit record that was delivered to the syslog server. Since rules version 4.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub audit_sent: u64,
     /// Maximum duration of a bake in any oven. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_ms_max: Option<Millis>,
@@ -191,6 +198,7 @@ pub struct Kitchen {
     escalations: Table<u64, Escalation>,
     feed: Feed,
     tokens: Tokens,
+    holds: Table<HoldTarget, Vec<Hold>>,
     scratch: Scratch,
 }
 
@@ -210,6 +218,7 @@ impl PartialEq for Kitchen {
             && self.escalations == other.escalations
             && self.feed == other.feed
             && self.tokens == other.tokens
+            && self.holds == other.holds
     }
 }
 
@@ -223,11 +232,11 @@ impl Kitchen {
         self.meta.index = index;
         self.scratch = Scratch::default();
         let reply = match self.check_epoch(entry) {
-            Ok(()) => self.execute(&entry.command, archive).unwrap_or_else(Reply::Refused),
+            Ok(()) => self.execute(entry, archive).unwrap_or_else(Reply::Refused),
             Err(refusal) => Reply::Refused(refusal),
         };
         if let Some(asked) = &entry.asked {
-            self.audit(entry, asked, &reply);
+            self.audit(entry, asked, &reply, archive);
         }
         self.apply_retention_limits(archive);
         self.settle();
@@ -236,16 +245,19 @@ impl Kitchen {
         Applied { reply, events: scratch.events, rows, archive: scratch.archive }
     }
 
-    fn execute(&mut self, command: &Command, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        match command {
-            Command::PlaceOrder(new) => self.place_order(new, archive),
+    fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Refusal> {
+        self.check_shop(entry, archive)?;
+        match &entry.command {
+            Command::PlaceOrder(new) => self.place_order(new, self.find_order_owner(entry), archive),
             Command::CancelOrder { order, reason } => self.cancel_order(order, reason, archive),
             Command::CollectOrder { order } => self.collect_order(order, archive),
             Command::PutRecipe { recipe } => self.put_recipe(recipe),
             Command::Configure { settings } => self.configure(settings),
             Command::Drain { draining } => self.drain(*draining),
-            Command::HoldZone { zone, held, actor: _ } => self.hold_zone(zone, *held),
-            Command::DirectDevice { device, directive, actor } => self.direct_device(device, *directive, actor),
+            Command::HoldZone { zone, held, actor } => self.hold_zone(zone, *held, &entry.caller_or(actor)),
+            Command::DirectDevice { device, directive, actor } => {
+                self.direct_device(device, *directive, actor, &entry.caller_or(actor))
+            }
             Command::DecideIncident { incident, decision, actor, reason } => {
                 self.decide_incident(*incident, decision, actor, reason)
             }
@@ -253,6 +265,7 @@ impl Kitchen {
             Command::AddToken { new, first, actor } => self.add_token(new, *first, actor),
             Command::RevokeToken { token, even_last, actor } => self.revoke_token(token, *even_last, actor),
             Command::NoteTokenUse { token, hour } => self.note_token_use(token, *hour),
+            Command::NoteAuditSent { upto } => Ok(self.note_audit_sent(*upto)),
             Command::NoteAct { .. } => Ok(Reply::Done),
             Command::TakeCharge { node, incarnation, gap_measured, kitchen } => {
                 self.name_kitchen(kitchen);
@@ -271,6 +284,7 @@ impl Kitchen {
 
     fn put_recipe(&mut self, recipe: &Recipe) -> Result<Reply, Refusal> {
         recipe.check()?;
+        self.check_new_id(recipe.id.as_str())?;
         self.check_bake(recipe)?;
         let before = self.recipes.get(&recipe.id);
         let version = before.map_or(1, |r| r.version + 1);
@@ -285,6 +299,7 @@ impl Kitchen {
 
     fn configure(&mut self, settings: &Settings) -> Result<Reply, Refusal> {
         settings.check()?;
+        settings.shelves.keys().try_for_each(|shelf| self.check_new_id(shelf.as_str()))?;
         if self.settings() == settings {
             return Ok(Reply::Unchanged);
         }
@@ -293,18 +308,20 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    fn drain(&mut self, draining: bool) -> Result<Reply, Refusal> {
-        self.meta.draining = draining;
-        Ok(Reply::Done)
+    /// Refuses `.` and `..`, which can arrive in JSON documents. Since rules version 4.
+    fn check_new_id(&self, id: &str) -> Result<(), Refusal> {
+        if ids::is_dot_segment(id) && self.rules() >= Rules::OWNED_HOLDS {
+            return Err(Refusal::Invalid { what: format!("\"{id}\" is not a valid ID: choose another") });
+        }
+        Ok(())
     }
 
-    fn hold_zone(&mut self, zone: &str, held: bool) -> Result<Reply, Refusal> {
-        if zone.len() > 48 {
-            return Err(Refusal::Invalid { what: "a zone's name has at most 48 bytes".to_owned() });
+    fn drain(&mut self, draining: bool) -> Result<Reply, Refusal> {
+        if self.meta.draining == draining && self.rules() >= Rules::OWNED_HOLDS {
+            return Ok(Reply::Unchanged);
         }
-        let changed =
-            if held { self.meta.held_zones.insert(zone.to_owned()) } else { self.meta.held_zones.remove(zone) };
-        Ok(if changed { Reply::Done } else { Reply::Unchanged })
+        self.meta.draining = draining;
+        Ok(Reply::Done)
     }
 
     /// Returns the replicated time of the last entry.

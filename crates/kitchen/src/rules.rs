@@ -31,8 +31,10 @@ impl Rules {
     pub const SAFE_FOOD: Self = Self(3);
     /// Robots can be instructed to unload a pizza before its bake has ended (`timed_unload`).
     pub const TIMED_UNLOADS: Self = Self(4);
+    /// Holds, maintenance and local orders have owners. The audit log has sections, and `.` and `..` are refused as IDs.
+    pub const OWNED_HOLDS: Self = Self(4);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self::TIMED_UNLOADS;
+    pub const NEWEST: Self = Self::OWNED_HOLDS;
 }
 
 impl Default for Rules {
@@ -55,6 +57,7 @@ impl Command {
             Self::Configure { settings } => settings.since(),
             Self::LimitBakes { .. } | Self::DirectDevice { directive: Directive::HeatOff, .. } => Rules::SAFE_FOOD,
             Self::AddToken { new, .. } if new.role == Role::Shop => Rules::SAFE_FOOD,
+            Self::NoteAuditSent { .. } => Rules::OWNED_HOLDS,
             Self::PlaceOrder(_)
             | Self::CancelOrder { .. }
             | Self::CollectOrder { .. }
@@ -91,6 +94,9 @@ impl Kitchen {
     pub(super) fn raise_rules(&mut self, to: Rules) -> Reply {
         if to <= self.meta.rules {
             return Reply::Unchanged;
+        }
+        if self.meta.rules < Rules::OWNED_HOLDS && to >= Rules::OWNED_HOLDS {
+            self.begin_audit_sections();
         }
         self.meta.rules = to;
         self.event(Event::RulesRaised { rules: to });

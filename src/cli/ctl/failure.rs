@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
+use crate::kitchen::text::escape_controls;
 use crate::tls;
 
 #[derive(Debug, thiserror::Error)]
@@ -80,7 +81,7 @@ pub struct Refused {
 
 impl std::fmt::Display for Refused {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let text = |name: &str| self.problem[name].as_str().unwrap_or_default().to_owned();
+        let text = |name: &str| escape_controls(self.problem[name].as_str().unwrap_or_default());
         write!(f, "{}: {}", text("title"), text("detail"))?;
         hint(&self.word).map_or(Ok(()), |hint| write!(f, "\nHint: {hint}"))
     }
@@ -131,8 +132,11 @@ fn hint(word: &str) -> Option<&'static str> {
         "forbidden" => Some(
             "an admin can list all tokens and their roles with brigade ctl tokens list; docs/operate/access.md explains the roles",
         ),
+        "held-by-other" => Some("make sure that nobody is at the machine, then add --override 'OWNER' --reason TEXT"),
         "unknown-token" => Some("brigade ctl tokens list"),
-        "last-admin" => Some("brigade ctl tokens add --role admin --name NAME"),
+        "last-admin" => {
+            Some("set access.admin_token_file on every node first, so that the kitchen still has a root token")
+        }
         "no-quorum" | "no-leader" | "quorum-at-risk" | "nobody-else" => {
             Some("brigade ctl cluster status shows which replicas are up")
         }

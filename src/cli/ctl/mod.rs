@@ -19,6 +19,7 @@ mod events;
 mod explain;
 mod failure;
 mod food_safety;
+mod holds;
 mod incidents;
 mod orders;
 mod recipes;
@@ -36,6 +37,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use serde_json::Value;
 
+use crate::kitchen::text::escape_controls;
 use crate::tls::Dialer;
 
 use client::Client;
@@ -76,6 +78,16 @@ pub enum Action {
     Drain(drain::Drain),
     /// Accept orders again.
     Undrain,
+    /// Pause all devices in the kitchen or in one zone.
+    #[command(after_help = holds::WARNING)]
+    Hold(holds::Zone),
+    /// End your hold on the kitchen or on one zone.
+    Resume {
+        #[command(flatten)]
+        zone: holds::Zone,
+        #[command(flatten)]
+        owners: holds::Override,
+    },
     /// Manage orders: list, show, place, cancel, collect, remake.
     #[command(subcommand)]
     Orders(orders::Orders),
@@ -133,7 +145,7 @@ pub async fn run(command: Command) -> ExitCode {
     match execute(command, &mut io::stdout()).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            eprintln!("brigade ctl: {failure}");
+            eprintln!("brigade ctl: {}", escape_lines(&failure.to_string()));
             ExitCode::from(failure.exit_code())
         }
     }
@@ -153,6 +165,8 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Status => status::run(&session, out).await,
         Action::Drain(drain) => drain::drain(&session, drain, out).await,
         Action::Undrain => drain::undrain(&session, out).await,
+        Action::Hold(zone) => holds::hold(&session, zone, out).await,
+        Action::Resume { zone, owners } => holds::resume(&session, zone, &owners, out).await,
         Action::Orders(orders) => orders::run(&session, orders, out).await,
         Action::Quote(quote) => explain::quote(&session, quote, out).await,
         Action::Explain(explain) => explain::run(&session, explain, out).await,
@@ -196,7 +210,7 @@ impl Session {
     /// Prints the response as JSON with `--json`, and otherwise formats it with `text`.
     fn print(&self, out: Out<'_>, answer: &Value, text: impl FnOnce(&Value) -> String) -> Result<(), Failure> {
         let text = if self.json { format!("{answer:#}\n") } else { text(answer) };
-        Ok(out.write_all(text.as_bytes())?)
+        Ok(out.write_all(escape_lines(&text).as_bytes())?)
     }
 }
 
@@ -216,15 +230,20 @@ fn with_scheme(url: &str) -> String {
     if url.contains("://") { url.to_owned() } else { format!("http://{url}") }
 }
 
-/// Formats the JSON field at `pointer`, or returns `-` if it is missing or empty.
+/// Escapes all control characters except line feeds.
+fn escape_lines(text: &str) -> String {
+    text.split('\n').map(escape_controls).collect::<Vec<_>>().join("\n")
+}
+
+/// Formats the JSON field at `pointer` on one line, with control characters escaped. Returns `-` if it is missing or empty.
 fn text(value: &Value, pointer: &str) -> String {
     match value.pointer(pointer) {
         None | Some(Value::Null) => "-".to_owned(),
         Some(Value::String(text)) if text.is_empty() => "-".to_owned(),
-        Some(Value::String(text)) => text.clone(),
+        Some(Value::String(text)) => escape_controls(text),
         Some(Value::Array(items)) if items.is_empty() => "-".to_owned(),
         Some(Value::Array(items)) => items.iter().map(|i| text(i, "")).collect::<Vec<_>>().join(" "),
-        Some(other) => other.to_string(),
+        Some(other) => escape_controls(&other.to_string()),
     }
 }
 

@@ -8,9 +8,27 @@ use axum::http::HeaderMap;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
+use brigade_kitchen::ids::{BadId, is_dot_segment};
+use brigade_kitchen::text::refuse_controls;
+
 use super::problems::{Kind, Problem};
 
 brigade_web::extractors!();
+
+/// The ID of an object to revoke, cancel or direct. Earlier releases accepted `.` and `..` as IDs. HTTP clients remove these from
+/// paths, so such objects are addressed as `~.` and `~..`.
+pub struct Existing<T>(pub T);
+
+impl<T: FromStr<Err = BadId> + TryFrom<String, Error = BadId>> FromStr for Existing<T> {
+    type Err = BadId;
+
+    fn from_str(text: &str) -> Result<Self, BadId> {
+        match text.strip_prefix('~').filter(|id| is_dot_segment(id)) {
+            Some(id) => T::try_from(id.to_owned()).map(Self),
+            None => text.parse().map(Self),
+        }
+    }
+}
 
 /// The path parameter for a pizza, for the OpenAPI description.
 #[derive(IntoParams)]
@@ -55,8 +73,9 @@ pub fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &st
     key.parse().map_err(|e: T::Err| Problem::new(Kind::BadId, e))
 }
 
-/// Checks that the text fits the audit log's length limit, and returns it unchanged.
-pub fn at_most(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
+/// Checks that the text fits the audit log's length limit and has no control characters, and returns it unchanged.
+pub fn check_text(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
+    refuse_controls(name, &text).map_err(|why| Problem::new(Kind::Invalid, why))?;
     if text.chars().count() <= characters_max {
         return Ok(text);
     }

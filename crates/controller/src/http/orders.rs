@@ -12,8 +12,9 @@ use brigade_kitchen::{ArchivedOrder, Command, Kitchen, Millis, NewOrder, Order, 
 use brigade_protocol::Id as IdText;
 
 use super::Api;
+use super::access::Caller;
 use super::answer::Answer;
-use super::extract::{Consistency, Id, Json, MaybeJson, Plain, Query, key_of};
+use super::extract::{Consistency, Existing, Id, Json, MaybeJson, Plain, Query, key_of};
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::order::OrderView;
@@ -144,10 +145,11 @@ pub async fn create(
 )]
 pub async fn show(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<OrderId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<OrderView>, Problem> {
-    api.find(query.consistency, &id, OrderView::open, OrderView::archived).await
+    api.find(&caller, query.consistency, &id, OrderView::open, OrderView::archived).await
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.
@@ -166,7 +168,7 @@ pub async fn show(
 pub async fn withdraw(
     state: State<Api>,
     requester: Requester,
-    id: Id<OrderId>,
+    id: Id<Existing<OrderId>>,
     said: MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     cancel(state, requester, id, said).await
@@ -186,7 +188,7 @@ pub async fn withdraw(
 pub async fn cancel(
     State(api): State<Api>,
     requester: Requester,
-    Id(id): Id<OrderId>,
+    Id(Existing(id)): Id<Existing<OrderId>>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     let asked = requester.audit_context(&said)?;
@@ -209,7 +211,7 @@ pub async fn cancel(
 pub async fn collect(
     State(api): State<Api>,
     requester: Requester,
-    Id(id): Id<OrderId>,
+    Id(Existing(id)): Id<Existing<OrderId>>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     api.write(requester.audit_context(&said)?, Command::CollectOrder { order: id.clone() }).await?;
@@ -217,16 +219,19 @@ pub async fn collect(
 }
 
 impl Api {
-    /// Returns an open or archived order, read with the given consistency.
+    /// Returns an open or archived order, read with the given consistency. An order that the caller may not see is reported as unknown.
     pub(super) async fn find<T>(
         &self,
+        caller: &Caller,
         consistency: Consistency,
         id: &OrderId,
         open: impl FnOnce(&Order, &Kitchen, Millis) -> T,
         closed: impl FnOnce(&ArchivedOrder) -> T,
     ) -> Result<Answer<T>, Problem> {
         let staleness = self.read(consistency, |_, _| ()).await?.staleness;
-        let found = self.find_here(id, open, closed).await?;
+        let open = |order: &Order, kitchen: &Kitchen, now| caller.may_see(order).then(|| open(order, kitchen, now));
+        let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| closed(archived));
+        let found = self.find_here(id, open, closed).await?.or(|| unknown(id))?;
         Ok(Answer { staleness, ..found })
     }
 

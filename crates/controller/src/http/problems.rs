@@ -57,6 +57,8 @@ problems! {
     NothingToRemake = 409 "nothing-to-remake" "Pizza can't be remade",
     /// The device's current state does not allow this operation. `state` contains that state.
     DeviceState = 409 "device-state" "Invalid device state",
+    /// The request would end another person's hold or maintenance. `owners` lists the names to send as `override`, with a reason.
+    HeldByOther = 409 "held-by-other" "Held by another person",
     /// The device was adopted as a different kind of device.
     KindChanged = 409 "kind-changed" "Device kind changed",
     /// The request's epoch is stale: another node is in charge.
@@ -137,6 +139,12 @@ impl Problem {
         Self::new(Kind::NoLeader, "an election usually takes less than a second: try again").not_applied()
     }
 
+    /// Returns the problem for a request that is reserved for root tokens.
+    pub fn needs_root() -> Self {
+        let detail = "this request needs a root token: use the kitchen's first admin token, or the one in access.admin_token_file";
+        Self::new(Kind::Forbidden, detail)
+    }
+
     /// Returns the problem for a write that may or may not have been applied.
     pub fn outcome_unknown() -> Self {
         let detail = "the request timed out, and may or may not have been applied. It is safe to repeat it with the same ID or key";
@@ -172,6 +180,7 @@ impl From<Refusal> for Problem {
             Refusal::DeviceState { device, state, hint: _ } => {
                 of(Kind::DeviceState).with("device", device.as_str()).with("state", state)
             }
+            Refusal::HeldByOther { owners, target: _ } => of(Kind::HeldByOther).with("owners", owners),
             Refusal::KindChanged { device, .. } => of(Kind::KindChanged).with("device", device.as_str()),
             Refusal::Draining => of(Kind::KitchenDraining).retry_after(30),
             Refusal::CapacityExceeded { open, max } => {

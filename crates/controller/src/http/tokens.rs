@@ -13,7 +13,7 @@ use brigade_net::clock::wall_ms;
 use super::Api;
 use super::access::{self, Caller, Mode};
 use super::answer::Answer;
-use super::extract::{Id, Json, Plain, Query, key_of};
+use super::extract::{Existing, Id, Json, Plain, Query, key_of};
 use super::problems::{Kind, Problem};
 use super::requester::Requester;
 use super::views::Items;
@@ -67,7 +67,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
 /// `POST /v1/tokens`: adds an API token and returns its secret.
 ///
 /// The secret is shown only in this response, with status 201. If the request is repeated with the same key, the response has status 200 and contains
-/// no secret.
+/// no secret. Only a root token can add tokens.
 #[utoipa::path(
     post,
     path = "/v1/tokens",
@@ -115,7 +115,7 @@ pub async fn add(
 
 /// `DELETE /v1/tokens/{id}`: revokes an API token.
 ///
-/// Each replica refuses the token as soon as it has applied the change.
+/// Each replica refuses the token as soon as it has applied the change. To revoke an old token with the ID `.` or `..`, write `~.` or `~..`.
 #[utoipa::path(
     delete,
     path = "/v1/tokens/{id}",
@@ -127,10 +127,14 @@ pub async fn add(
 )]
 pub async fn revoke(
     State(api): State<Api>,
+    caller: Caller,
     requester: Requester,
-    Id(id): Id<TokenId>,
+    Id(Existing(id)): Id<Existing<TokenId>>,
 ) -> Result<Answer<TokenView>, Problem> {
     let known = api.read_now(|kitchen, _| kitchen.token(&id).map(|t| TokenView::of(t, wall_ms())));
+    if known.body.as_ref().is_some_and(|token| token.root) && !caller.is_root() {
+        return Err(Problem::needs_root());
+    }
     let even_last = api.sources().access.admin.is_some();
     let asked = requester.context_from_headers()?;
     let actor = asked.actor.clone();

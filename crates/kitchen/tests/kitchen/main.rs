@@ -5,12 +5,14 @@
 
 mod access;
 mod answers;
+mod audit;
 mod backend;
 mod chaos;
 mod devices;
 mod drive;
 mod food_safety;
 mod golden;
+mod holds;
 mod late_reports;
 mod line;
 mod model;

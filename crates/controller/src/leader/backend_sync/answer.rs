@@ -8,6 +8,7 @@ use futures::future::join_all;
 
 use brigade_kitchen::assignment::ConfigurationVersion;
 use brigade_kitchen::feed::News;
+use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{
     AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Recipe, RecipeId, Reply,
     Settings,
@@ -98,7 +99,7 @@ pub async fn follow_answer(
         if let Some(followed) = &mut follow.configuration {
             followed.refused = (!refused.is_empty()).then(|| refused.join("; ").chars().take(500).collect());
         }
-        node.propose(Command::FollowBackend(follow), Some(epoch)).await?;
+        node.propose_for(asked.clone(), Command::FollowBackend(follow), Some(epoch)).await?;
     }
     let take = |order| node.propose_for(asked.clone(), Command::TakeAssignment(order), Some(epoch));
     let orders = plan.orders.into_iter().map(take);
@@ -111,6 +112,9 @@ pub async fn follow_answer(
 /// Maximum jump in the configuration version between two exchanges. Accepting an excessively high version would make
 /// the kitchen ignore all later configurations.
 const VERSIONS_MAX: u64 = 10_000;
+
+/// Maximum assignment lease: one day. A lease is never shortened, so one excessive value would otherwise apply forever.
+const LEASE_MS_MAX: Millis = 86_400_000;
 
 /// Rejects a response if it acknowledges data that was never sent, or if its configuration version is impossibly high.
 fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
@@ -146,7 +150,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let assigned = answer.assignments.iter().filter(|a| is_new(&a.order, a.assignment));
     let orders: Vec<AssignedOrder> = assigned
         .filter_map(|a| {
-            let items: Option<Vec<RecipeId>> = a.items.iter().map(|item| item.as_str().parse().ok()).collect();
+            let items: Option<Vec<RecipeId>> = a.items.iter().map(|item| item.to_string().try_into().ok()).collect();
             let (id, items) = (order_id(&a.order)?, items?);
             Some(AssignedOrder { id, assignment: a.assignment, items, priority: a.priority, promise_ms: a.promise_ms })
         })
@@ -174,11 +178,11 @@ fn follow(
     };
     let cancelled = answer.cancellations.iter().filter_map(|c| {
         let (id, number) = here(&Held { order: c.order.clone(), assignment: c.assignment })?;
-        Some((id, number, c.reason.chars().take(200).collect()))
+        Some((id, number, escape_controls(&c.reason).chars().take(200).collect()))
     });
     let standing = &kitchen.meta().backend;
     let follow = BackendAnswer {
-        lease_until: answer.as_of + answer.lease_ms.saturating_sub(margin_ms),
+        lease_until: answer.as_of + answer.lease_ms.min(LEASE_MS_MAX).saturating_sub(margin_ms),
         acknowledged: answer.acknowledged,
         logged: answer.logs_acknowledged.filter(|index| *index > standing.logged),
         revoked: answer.revoked.iter().filter_map(here).collect(),
@@ -194,7 +198,7 @@ fn follow(
 }
 
 fn order_id(id: &Id) -> Option<OrderId> {
-    id.as_str().parse().ok()
+    id.to_string().try_into().ok()
 }
 
 /// Converts a configuration into commands. Items that can't be parsed change nothing and are reported to the backend.
@@ -216,7 +220,8 @@ fn recipe(name: &Id, body: &serde_json::Value) -> Result<Recipe, String> {
     let fields = body.as_object_mut().ok_or("a recipe must be a JSON object")?;
     fields.insert("id".to_owned(), name.as_str().into());
     fields.remove("version");
-    serde_json::from_value(body).map_err(|error| error.to_string())
+    let recipe: Recipe = serde_json::from_value(body).map_err(|error| error.to_string())?;
+    recipe.check_texts().map(|()| recipe)
 }
 
 /// Returns the current settings with the overrides from `configuration` applied.
