@@ -4,6 +4,9 @@
 #[path = "support/process.rs"]
 mod process;
 
+#[path = "input/connections.rs"]
+mod connections;
+
 use brigade::kitchen::recipe::SPAN_MS_MAX;
 use std::time::{Duration, Instant};
 

@@ -29,6 +29,7 @@ pub struct Args {
 
 /// Runs the broker until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
+    super::backend::raise_open_files();
     telemetry::start(&telemetry::Options::default());
     let stop = shutdown::on_signals()?;
     let options = options(args)?;

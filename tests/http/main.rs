@@ -16,4 +16,5 @@ mod origins;
 mod page;
 mod quotes;
 mod remake;
+mod shares;
 mod support;

@@ -1,23 +1,27 @@
-//! Accepts TLS connections for the embedded broker and forwards them, decrypted, to its loopback port. The broker
-//! checks passwords as usual.
+//! Accepts connections for the embedded broker and forwards them, decrypted, to its loopback port. The broker checks passwords as
+//! usual.
 //!
-//! The MQTT library's own TLS support has two flaws. It performs one handshake at a time, so a client that sends
-//! nothing blocks all others. It also never reloads a renewed certificate.
+//! The MQTT library's own listener has three flaws. It performs one TLS handshake at a time, so a client that sends nothing blocks all
+//! others. It never reloads a renewed certificate. It also lets one client use up all connections.
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::io::{AsyncWriteExt, copy, split};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, copy, split};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::Semaphore;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
+use brigade_net::listener::{Listener, Slot};
 use brigade_net::tls::Acceptor;
+
+use super::login::forward_login;
 
 /// Timeout for a TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(5);
+
+/// Timeout for the CONNECT packet and its response.
+const LOGIN: Duration = Duration::from_secs(10);
 
 /// Grace period for a half-closed connection to deliver in-flight messages.
 const CLOSE_DELAY: Duration = Duration::from_secs(2);
@@ -26,35 +30,37 @@ const CLOSE_DELAY: Duration = Duration::from_secs(2);
 const CONNECTIONS_MAX: usize = 2_048;
 
 /// Accepts and forwards connections until this future is dropped.
-pub(super) async fn serve(listener: TcpListener, acceptor: Acceptor, inside: SocketAddr) {
-    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+pub(super) async fn serve(listener: TcpListener, acceptor: Option<Acceptor>, inside: SocketAddr) {
+    let mut listener = Listener::new(listener, CONNECTIONS_MAX);
     loop {
-        let place = places.clone().acquire_owned().await.expect("the semaphore is never closed");
-        match listener.accept().await {
-            Ok((stream, _)) => {
-                let acceptor = acceptor.clone();
-                tokio::spawn(async move {
-                    if let Err(error) = forward_connection(stream, acceptor, inside).await {
-                        tracing::debug!(%error, "A connection to the embedded broker ended: {error}");
-                    }
-                    drop(place);
-                });
+        let (stream, permit) = listener.accept().await;
+        let serving = Box::pin(open_connection(stream, permit.slot(), acceptor.clone(), inside));
+        tokio::spawn(async move {
+            if let Some(Err(error)) = permit.run(serving).await {
+                tracing::debug!(%error, "A connection to the embedded broker ended: {error}");
             }
-            // The process has run out of file descriptors, or the client has already disconnected. Try again after a short pause.
-            Err(error) => {
-                tracing::warn!(%error, "The embedded broker could not accept a connection: {error}");
-                sleep(Duration::from_millis(50)).await;
-            }
-        }
+        });
     }
 }
 
-async fn forward_connection(stream: TcpStream, acceptor: Acceptor, inside: SocketAddr) -> io::Result<()> {
-    // Nagle's algorithm could delay each message by up to 40 ms.
-    stream.set_nodelay(true)?;
-    let outside = timeout(HANDSHAKE, acceptor.accept(stream)).await??;
-    let inside = TcpStream::connect(inside).await?;
-    inside.set_nodelay(true)?;
+async fn open_connection(
+    stream: TcpStream,
+    slot: Slot,
+    acceptor: Option<Acceptor>,
+    inside: SocketAddr,
+) -> io::Result<()> {
+    match acceptor {
+        Some(acceptor) => forward_connection(timeout(HANDSHAKE, acceptor.accept(stream)).await??, slot, inside).await,
+        None => forward_connection(stream, slot, inside).await,
+    }
+}
+
+async fn forward_connection(
+    mut outside: impl AsyncRead + AsyncWrite + Unpin,
+    slot: Slot,
+    inside: SocketAddr,
+) -> io::Result<()> {
+    let inside = timeout(LOGIN, forward_login(&mut outside, &slot, inside)).await??;
     let (mut from_outside, mut to_outside) = split(outside);
     let (mut from_inside, mut to_inside) = inside.into_split();
     let inwards = async {

@@ -7,6 +7,7 @@
 mod access;
 mod access_control;
 mod front;
+mod login;
 pub mod password;
 mod rules;
 #[doc(hidden)]
@@ -20,7 +21,6 @@ use std::time::Duration;
 
 use mqtt5::broker::config::{BrokerConfig, RateLimitConfig, StorageBackend, StorageConfig};
 use mqtt5::broker::{BrokerShutdownHandle, MqttBroker};
-use tokio::net::TcpListener;
 
 use brigade_net::tls::{Acceptor, Identity};
 
@@ -149,10 +149,7 @@ async fn run(options: &Options, started: &Sender<Started>) -> Result<(), String>
     let broker = MqttBroker::with_config(config(options)).await.map_err(|error| error.to_string())?;
     let mut broker = guarded(broker, options)?;
     let inside = broker.local_addr().unwrap_or(options.address);
-    let address = match &options.identity {
-        Some(identity) => spawn_front(options.address, identity.clone(), inside).await?,
-        None => inside,
-    };
+    let address = if has_front(options) { spawn_front(options, inside)? } else { inside };
     let shutdown = broker.shutdown_handle();
     let mut ready = broker.ready_receiver();
     let run = broker.run();
@@ -176,11 +173,16 @@ fn guarded(broker: MqttBroker, options: &Options) -> Result<MqttBroker, String> 
     Ok(broker.with_auth_provider(access_control))
 }
 
-/// Starts a TLS listener at `address` that forwards connections to the broker at `inside`.
-async fn spawn_front(address: SocketAddr, identity: Arc<Identity>, inside: SocketAddr) -> Result<SocketAddr, String> {
-    let listener = TcpListener::bind(address).await.map_err(|error| error.to_string())?;
+/// Returns false for a broker without TLS and passwords, which has nothing to protect.
+fn has_front(options: &Options) -> bool {
+    options.identity.is_some() || options.access.is_some()
+}
+
+/// Starts a listener at the configured address that forwards connections to the broker at `inside`.
+fn spawn_front(options: &Options, inside: SocketAddr) -> Result<SocketAddr, String> {
+    let listener = brigade_net::listener::bind(options.address).map_err(|error| error.to_string())?;
     let address = listener.local_addr().map_err(|error| error.to_string())?;
-    tokio::spawn(front::serve(listener, Acceptor::for_mqtt(identity), inside));
+    tokio::spawn(front::serve(listener, options.identity.clone().map(Acceptor::for_mqtt), inside));
     Ok(address)
 }
 
@@ -189,8 +191,8 @@ fn config(options: &Options) -> BrokerConfig {
         Some(path) => StorageConfig::new().with_backend(StorageBackend::File).with_base_dir(path.clone()),
         None => StorageConfig::new().with_backend(StorageBackend::Memory),
     };
-    // With TLS, `front` listens on the configured address, and the broker only on loopback.
-    let address = options.identity.as_ref().map_or(options.address, |_| SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
+    // If `front` listens on the configured address, the broker listens only on loopback.
+    let address = if has_front(options) { SocketAddr::from((Ipv4Addr::LOCALHOST, 0)) } else { options.address };
     let mut config = BrokerConfig::new()
         .with_bind_address(address)
         .with_max_packet_size(256 * 1024)

@@ -114,8 +114,8 @@ async fn open(config: &Config) -> Result<Opened> {
     let tls = config.tls.as_ref().map(|tls| tls::Node::load(&tls.dir)).transpose()?;
     let broker = config.broker_options(tls.as_ref().map(|tls| tls.public.clone()));
     let broker = broker.map(|options| start_broker(options, "embedded_broker")).transpose()?;
-    let peers = bind(peer_address, "other replicas", "peer or listen_peer").await?;
-    let api = bind(api_address, "clients", "api or listen_api").await?;
+    let peers = bind(peer_address, "other replicas", "peer or listen_peer")?;
+    let api = bind(api_address, "clients", "api or listen_api")?;
     let chronicle = config.history.as_deref().map(|path| Chronicle::open(path, config.node)).transpose();
     let chronicle = chronicle.context("the file in the setting `history` can't be written")?;
     let observer = chronicle.clone().map(|chronicle| Arc::new(chronicle) as Arc<dyn raft::Observer>);
@@ -193,8 +193,8 @@ pub fn start_broker(options: BrokerOptions, key: &str) -> Result<Broker> {
     Ok(Broker::start(options)?)
 }
 
-async fn bind(address: SocketAddr, clients: &str, key: &str) -> Result<TcpListener> {
-    TcpListener::bind(address).await.map_err(|error| unbound(address, clients, key, &error))
+fn bind(address: SocketAddr, clients: &str, key: &str) -> Result<TcpListener> {
+    brigade_net::listener::bind(address).map_err(|error| unbound(address, clients, key, &error))
 }
 
 fn unbound(address: SocketAddr, clients: &str, key: &str, error: &std::io::Error) -> anyhow::Error {

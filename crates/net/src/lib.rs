@@ -2,6 +2,8 @@
 
 pub mod clock;
 pub mod files;
+#[cfg(feature = "server")]
+pub mod listener;
 pub mod loopback;
 pub mod secret;
 pub mod shutdown;

@@ -5,7 +5,6 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -15,11 +14,11 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::Semaphore;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use brigade_net::listener::{Listener, Owner, Slot};
 use brigade_net::tls::Acceptor;
 
 /// TLS handshake timeout. A connection counts towards `connections_max` even before its handshake is complete.
@@ -28,7 +27,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum size of the request line and headers, in bytes. Also the size of the read buffer for bodies.
 const HEAD_BYTES_MAX: usize = 64 << 10;
 
-/// Address of the client, stored in the request's extensions.
+/// Address of the client, stored in the request's extensions. The extensions also contain the connection's `Slot`.
 #[derive(Clone, Copy, Debug)]
 pub struct Peer(pub SocketAddr);
 
@@ -37,7 +36,7 @@ pub struct Peer(pub SocketAddr);
 pub struct Limits {
     /// Timeout for reading the request headers. Also serves as the idle connection timeout.
     pub header_read: Duration,
-    /// Maximum number of open connections. Further connections wait to be accepted.
+    /// Maximum number of open connections. Each further connection replaces one, as `Listener` describes.
     pub connections_max: usize,
     /// Grace period for in-flight requests to finish after `stop` is cancelled.
     pub stop: Duration,
@@ -69,34 +68,12 @@ pub async fn serve_with(
     acceptor: Option<Acceptor>,
     stop: CancellationToken,
 ) -> io::Result<()> {
-    let places = Arc::new(Semaphore::new(limits.connections_max));
+    let mut listener = Listener::new(listener, limits.connections_max);
     let (connections, abort) = (TaskTracker::new(), CancellationToken::new());
-    loop {
-        let place = tokio::select! {
-            () = stop.cancelled() => break,
-            place = places.clone().acquire_owned() => place.expect("the semaphore is never closed"),
-        };
-        let accepted = tokio::select! {
-            () = stop.cancelled() => break,
-            accepted = listener.accept() => accepted,
-        };
-        match accepted {
-            Ok((stream, peer)) => {
-                let (router, stop, abort, acceptor) = (router.clone(), stop.clone(), abort.clone(), acceptor.clone());
-                connections.spawn(async move {
-                    tokio::select! {
-                        () = abort.cancelled() => {}
-                        () = open(stream, Peer(peer), acceptor, router, limits, stop) => {}
-                    }
-                    drop(place);
-                });
-            }
-            // The process has run out of file descriptors, or the client has already disconnected. Try again after a short pause.
-            Err(error) => {
-                tracing::warn!(%error, "Failed to accept a connection: {error}");
-                sleep(Duration::from_millis(50)).await;
-            }
-        }
+    while let Some((stream, permit)) = stop.run_until_cancelled(listener.accept()).await {
+        // Without the box, each enclosing future would reserve memory for its own copy.
+        let serving = Box::pin(open(stream, permit.slot(), acceptor.clone(), router.clone(), limits, stop.clone()));
+        connections.spawn(abort.clone().run_until_cancelled_owned(permit.run(serving)));
     }
     drop(listener);
     connections.close();
@@ -109,19 +86,15 @@ pub async fn serve_with(
 
 async fn open(
     stream: TcpStream,
-    peer: Peer,
+    slot: Slot,
     acceptor: Option<Acceptor>,
     router: Router,
     limits: Limits,
     stop: CancellationToken,
 ) {
-    // Nagle's algorithm could delay each response by up to 40 ms.
-    if let Err(error) = stream.set_nodelay(true) {
-        tracing::debug!(%error, "Failed to set TCP_NODELAY: {error}");
-    }
-    let Some(acceptor) = acceptor else { return connection(stream, peer, router, limits, stop).await };
+    let Some(acceptor) = acceptor else { return connection(stream, slot, router, limits, stop).await };
     match timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
-        Ok(Ok(stream)) => connection(stream, peer, router, limits, stop).await,
+        Ok(Ok(stream)) => connection(stream, slot, router, limits, stop).await,
         Ok(Err(error)) => tracing::debug!(%error, "A TLS handshake failed: {error}"),
         Err(_) => tracing::debug!("A TLS handshake timed out"),
     }
@@ -129,14 +102,16 @@ async fn open(
 
 async fn connection(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    peer: Peer,
+    slot: Slot,
     router: Router,
     limits: Limits,
     stop: CancellationToken,
 ) {
     let service = TowerToHyperService::new(router);
     let service = service_fn(move |mut request| {
-        request.extensions_mut().insert(peer);
+        slot.assign_owner(Owner::Anonymous);
+        request.extensions_mut().insert(Peer(slot.address()));
+        request.extensions_mut().insert(slot.clone());
         service.call(request)
     });
     let mut builder = http1::Builder::new();

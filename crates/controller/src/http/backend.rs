@@ -15,6 +15,7 @@ use crate::leader::backend_sync::{ChangeLimits, follow_answer, lines};
 use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 
 use super::Api;
+use super::access::Caller;
 use super::extract::{Json, Query};
 use super::problems::{Kind, Problem};
 use super::requester::Requester;
@@ -64,8 +65,13 @@ pub struct Wait {
         Kind::NotPolled, Kind::TooLarge, Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping,
     ]))),
 )]
-pub async fn ask(State(api): State<Api>, Query(wait): Query<Wait>) -> Result<axum::Json<ExchangeRequest>, Problem> {
+pub async fn ask(
+    State(api): State<Api>,
+    caller: Caller,
+    Query(wait): Query<Wait>,
+) -> Result<axum::Json<ExchangeRequest>, Problem> {
     change_limits(&api)?;
+    let _share = api.0.shares.take(&caller)?;
     let until = Instant::now() + Duration::from_millis(wait.wait_ms.min(WAIT_MS_MAX));
     let mut applied = api.node().applied_watch();
     while api.node().with_kitchen(|k| k.feed().next().is_none()) {

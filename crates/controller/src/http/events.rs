@@ -28,6 +28,7 @@ use super::extract::{Consistency, Query};
 use super::health;
 use super::problems::{Kind, Problem};
 use super::recent::Line;
+use super::shares::Share;
 use super::views::event::{EventMessage, EventPage};
 use super::{Api, STREAMS_MAX};
 
@@ -103,7 +104,7 @@ pub async fn events(
 ) -> Result<Response, Problem> {
     let after = last_event_id(&headers, "a log index")?.or(query.after);
     let after = after.unwrap_or_else(|| api.node().applied_index());
-    let tail = Tail::new(&api, after, query.consistency);
+    let tail = Tail::new(&api, after, query.consistency, api.0.shares.take(&caller)?);
     tail.check().await?;
     match query.wait {
         Some(wait_s) => poll(tail, wait_s, query.limit.unwrap_or(PAGE)).await,
@@ -189,12 +190,13 @@ struct Tail {
     applied: watch::Receiver<u64>,
     stop: CancellationToken,
     consistency: Consistency,
+    _share: Option<Share>,
 }
 
 impl Tail {
-    fn new(api: &Api, after: u64, consistency: Consistency) -> Self {
+    fn new(api: &Api, after: u64, consistency: Consistency, share: Option<Share>) -> Self {
         let stop = api.sources().stop.clone();
-        Self { api: api.clone(), after, applied: api.node().applied_watch(), stop, consistency }
+        Self { api: api.clone(), after, applied: api.node().applied_watch(), stop, consistency, _share: share }
     }
 
     /// Returns an error if this replica is cut off, because it might then miss events without noticing. Waits up to `LEADER_WAIT` for an

@@ -37,6 +37,7 @@ mod quotes;
 mod recent;
 mod recipes;
 mod requester;
+mod shares;
 mod timestamp;
 mod tokens;
 pub mod views;
@@ -113,14 +114,15 @@ struct Inner {
     backups: Arc<Semaphore>,
     /// Permits for event streams. A stream can stay open indefinitely.
     streams: Arc<Semaphore>,
+    /// Open streams and long polls for each token.
+    shares: shares::Shares,
 }
 
 /// Maximum number of open event streams per replica. This is enough for screens and scripts, even if the number of streams doubles because another
 /// replica has failed. A stream uses about 18 KiB of memory (figures in docs/orders/api.md).
 const STREAMS_MAX: usize = 2_048;
 
-/// Maximum number of open API connections per replica: twice `STREAMS_MAX`, to leave room for other requests. Further connections
-/// wait to be accepted.
+/// Maximum number of open API connections per replica: twice `STREAMS_MAX`, to leave room for other requests.
 pub const CONNECTIONS_MAX: usize = 4_096;
 
 impl Api {
@@ -142,6 +144,7 @@ impl Api {
             backups,
             recent: recent::Recent::default(),
             streams,
+            shares: shares::Shares::default(),
         }));
         router
             .fallback(unknown_route)

@@ -116,6 +116,7 @@ pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
         .for_each(|(_, v)| v.set_sensitive(true));
     match admit(api, &request) {
         Ok(caller) => {
+            super::shares::assign_connection(&request, &caller);
             request.extensions_mut().insert(caller);
             forward::to_leader(api, request, next).await
         }

@@ -1,0 +1,104 @@
+//! Tests that one client can't use up a replica's connections or event streams.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use brigade::http::{Api, Limits, Sources, serve};
+use reqwest::StatusCode;
+use serde_json::json;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use crate::doors::{ADMIN, closed};
+use crate::support::{Kitchen, client, send, sources};
+
+const PATIENCE: Duration = Duration::from_secs(30);
+const CONNECTIONS_MAX: usize = 16;
+
+async fn add_viewer(kitchen: &Kitchen) -> String {
+    let request = client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(ADMIN).header("idempotency-key", "wall");
+    let added = send(request.json(&json!({ "name": "wall", "role": "viewer" }))).await.expect(StatusCode::CREATED);
+    added["token"].as_str().unwrap().to_owned()
+}
+
+/// Starts an API with few connections, none of which times out during a test.
+async fn serve_small_api(kitchen: &Kitchen, stop: &CancellationToken) -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let router = Api::router(Sources { access: closed(), ..sources(&kitchen.members[&1].node, stop) });
+    let limits = Limits { header_read: 100 * PATIENCE, connections_max: CONNECTIONS_MAX, stop: Duration::ZERO };
+    tokio::spawn(serve(listener, router, limits, stop.clone()));
+    address
+}
+
+/// Sends a request on a connection, and waits for the response.
+async fn assert_served(connection: &mut TcpStream, token: &str) {
+    let request = format!("HEAD /v1/access HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer {token}\r\n\r\n");
+    connection.write_all(request.as_bytes()).await.unwrap();
+    let mut response = Vec::new();
+    while !response.ends_with(b"\r\n\r\n") {
+        let byte = timeout(PATIENCE, connection.read_u8()).await.expect("the server responds");
+        response.push(byte.expect("the connection is open"));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn hoarded_connections_displace_neither_old_nor_new_callers() {
+    let kitchen = Kitchen::with_access(1, closed()).await;
+    let viewer = add_viewer(&kitchen).await;
+    for token in [None, Some("invalid"), Some(viewer.as_str())] {
+        let stop = CancellationToken::new();
+        let address = serve_small_api(&kitchen, &stop).await;
+        let mut old = TcpStream::connect(address).await.unwrap();
+        assert_served(&mut old, ADMIN).await;
+        let mut hoard = Vec::new();
+        for _ in 0..3 * CONNECTIONS_MAX {
+            let mut connection = TcpStream::connect(address).await.unwrap();
+            if let Some(token) = token {
+                assert_served(&mut connection, token).await;
+            }
+            hoard.push(connection);
+        }
+        assert_served(&mut TcpStream::connect(address).await.unwrap(), ADMIN).await;
+        assert_served(&mut old, ADMIN).await;
+        assert!(timeout(PATIENCE, hoard[0].read_u8()).await.expect("the oldest connection is closed").is_err());
+        stop.cancel();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slow_caller_outlasts_silent_connections_from_another_address() {
+    let kitchen = Kitchen::with_access(1, closed()).await;
+    let stop = CancellationToken::new();
+    let address = serve_small_api(&kitchen, &stop).await;
+    let mut slow = TcpStream::connect(address).await.unwrap();
+    let mut hoard = Vec::new();
+    for _ in 0..3 * CONNECTIONS_MAX {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind("127.0.0.2:0".parse().unwrap()).unwrap();
+        hoard.push(socket.connect(address).await.unwrap());
+    }
+    assert_served(hoard.last_mut().unwrap(), "invalid").await;
+    assert_served(&mut slow, ADMIN).await;
+    stop.cancel();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn token_gets_only_its_share_of_streams_and_polls() {
+    let kitchen = Kitchen::with_access(1, closed()).await;
+    let (viewer, http) = (add_viewer(&kitchen).await, client());
+    let get = |path: &str, token: &str| http.get(kitchen.url(1, path)).bearer_auth(token);
+    let mut streams = Vec::new();
+    for _ in 0..256 {
+        streams.push(get("/v1/events", ADMIN).send().await.unwrap().error_for_status().unwrap());
+    }
+    for path in ["/v1/events?wait=1", "/v1/backend/exchange?wait_ms=1000", "/v1/events"] {
+        send(get(path, ADMIN)).await.problem(429, "too-many-requests");
+    }
+    assert_eq!(get("/v1/events", &viewer).send().await.unwrap().status(), StatusCode::OK);
+    streams.pop();
+    let freed = async { while send(get("/v1/events?wait=0", ADMIN)).await.status != StatusCode::OK {} };
+    timeout(PATIENCE, freed).await.expect("a closed stream no longer counts");
+}
