@@ -6,6 +6,8 @@ mod process;
 
 #[path = "input/connections.rs"]
 mod connections;
+#[path = "input/logs.rs"]
+mod logs;
 
 use brigade::kitchen::recipe::SPAN_MS_MAX;
 use std::time::{Duration, Instant};

@@ -4,6 +4,7 @@
 //! This crate does not depend on the kitchen or the main backend. The controller's `http` module and the backend use it.
 
 mod describe;
+mod escape;
 pub mod extract;
 mod problem;
 mod serve;

@@ -9,6 +9,8 @@ use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::EnvFilter;
 
+use super::escape::{EscapedFields, EscapedLines};
+
 /// Log settings for a process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -42,8 +44,8 @@ pub fn start(options: &Options) {
     let colours = std::io::stderr().is_terminal();
     let logs = tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(std::io::stderr);
     let started = match options.format {
-        LogFormat::Text => logs.with_target(false).try_init(),
-        LogFormat::Json => logs.json().flatten_event(true).try_init(),
+        LogFormat::Text => logs.with_target(false).fmt_fields(EscapedFields).try_init(),
+        LogFormat::Json => logs.json().flatten_event(true).with_writer(|| EscapedLines).try_init(),
     };
     // Tests start logging several times in one process. Only the first call has an effect.
     drop(started);
