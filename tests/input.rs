@@ -8,6 +8,8 @@ mod process;
 mod connections;
 #[path = "input/logs.rs"]
 mod logs;
+#[path = "input/rates.rs"]
+mod rates;
 
 use brigade::kitchen::recipe::SPAN_MS_MAX;
 use std::time::{Duration, Instant};

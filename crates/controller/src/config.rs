@@ -200,7 +200,7 @@ pub struct TlsConfig {
 #[serde(default, deny_unknown_fields)]
 pub struct MenuConfig {
     /// Speed-up factor for demos and tests. For example, 20 divides the recipes' task durations and food deadlines by
-    /// 20. Nothing else is scaled.
+    /// 20. It also raises the rate limits for devices.
     pub speed: u64,
     /// Recipes. If empty, the built-in menu is used.
     pub recipes: Vec<Recipe>,
@@ -318,6 +318,7 @@ impl Config {
             peer_dialer: Dialer::plain(),
             quorum_lease_ms: self.raft.election_min_ms,
             menu: menu.iter().map(|recipe| recipe.sped_up(self.menu.speed)).collect(),
+            speed: self.menu.speed,
             backend: self.backend.as_ref().map(BackendConfig::options),
             bake_ms_max: self.bake_ms_max,
             settings: Settings { election_max_ms: self.raft.election_max_ms, ..self.settings.clone() },

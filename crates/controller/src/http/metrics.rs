@@ -173,7 +173,7 @@ impl Page {
             "Start leases sent in response to heartbeats.",
             tenure.leases_answered,
         );
-        self.counter("brigade_payloads_refused_total", "Invalid MQTT payloads refused.", tenure.payloads_refused);
+        self.counter("brigade_payloads_refused_total", "Invalid or excess MQTT payloads.", tenure.payloads_refused);
         let brokers = tenure.brokers.iter().map(|b| (labels(&[("broker", &b.url)]), b.connected.into()));
         self.add(
             "brigade_broker_connected",

@@ -28,6 +28,7 @@ pub struct Inbound {
     pub message: Message,
     /// Publisher of the connection that delivered the message.
     pub publisher: Publisher,
+    is_acknowledged: bool,
 }
 
 impl Inbound {
@@ -35,10 +36,18 @@ impl Inbound {
     /// broker does not redeliver acknowledged messages.
     pub fn acknowledge(&self) {
         if self.message.wants_ack()
+            && !self.is_acknowledged
             && let Err(error) = self.publisher.ack(&self.message)
         {
             debug!(%error, "Could not acknowledge a message. The broker will deliver it again");
         }
+    }
+
+    /// Acknowledges a deferred message, so that the broker does not hold back the messages of other devices. If the
+    /// tenure ends before the message is recorded, the next node in charge asks the device for its state.
+    pub fn acknowledge_early(self) -> Self {
+        self.acknowledge();
+        Self { is_acknowledged: true, ..self }
     }
 }
 
@@ -205,7 +214,8 @@ async fn serve_connection(links: &Links, number: usize, mut client: Client, inbo
                 }
             }
             Event::Message(message) => {
-                let inbound = Inbound { link: number, message, publisher: client.publisher.clone() };
+                let inbound =
+                    Inbound { link: number, message, publisher: client.publisher.clone(), is_acknowledged: false };
                 if inbox.send(inbound).await.is_err() {
                     return was_subscribed;
                 }

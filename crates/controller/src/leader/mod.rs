@@ -23,6 +23,7 @@ mod status;
 pub mod tenure;
 #[cfg(test)]
 mod tests;
+pub mod throttle;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -65,6 +66,8 @@ pub struct Options {
     pub backend: Option<backend_sync::Options>,
     /// Recipes for a new kitchen.
     pub menu: Vec<Recipe>,
+    /// Speed-up factor for demos and tests. It raises the rate limits for devices.
+    pub speed: u64,
     /// Settings for a new kitchen.
     pub settings: Settings,
     /// Maximum baking time while this node is in charge, in milliseconds.

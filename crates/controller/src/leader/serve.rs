@@ -20,6 +20,7 @@ use super::link::Inbound;
 use super::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_one};
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
+use super::throttle::Throttle;
 use super::{dispatch as deciding, lease, room};
 
 /// Interval at which dispatch and monitor run if nothing wakes them.
@@ -28,6 +29,9 @@ const TICK: Duration = Duration::from_millis(200);
 /// Maximum number of report proposals in flight. At the limit, intake stops reading, which applies backpressure to the
 /// brokers.
 const REPORTS_MAX: usize = 1_024;
+
+/// Interval at which intake checks whether deferred messages are due.
+const RELEASE_TICK: Duration = Duration::from_millis(10);
 
 /// Time to live for zone hold and resume messages.
 const ZONE_TTL: Duration = Duration::from_secs(5);
@@ -42,14 +46,40 @@ const ASK_OTHERS_MS: Millis = 1_000;
 /// heartbeats. The tenure therefore ends, and the next node in charge asks every device for its state.
 pub(super) async fn intake(shared: &Arc<Shared>, inbox: &mut mpsc::Receiver<Inbound>) {
     let mut records: JoinSet<bool> = JoinSet::new();
+    let mut throttle = Throttle::new(shared.options.speed);
+    let mut release = tokio::time::interval(RELEASE_TICK);
+    release.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         tokio::select! {
             inbound = inbox.recv(), if records.len() < REPORTS_MAX => match inbound {
-                Some(inbound) => receive(shared, inbound, &mut records),
+                Some(inbound) => receive_or_defer(shared, inbound, &mut throttle, &mut records),
                 None => return,
             },
+            _ = release.tick(), if throttle.has_waiting() && records.len() < REPORTS_MAX => {
+                for inbound in throttle.release_due(boottime_ms()) {
+                    receive(shared, inbound, &mut records);
+                }
+            }
             Some(recorded) = records.join_next() => if !recorded.unwrap_or(false) { return },
         }
+    }
+}
+
+fn receive_or_defer(
+    shared: &Arc<Shared>,
+    inbound: Inbound,
+    throttle: &mut Throttle<Inbound>,
+    records: &mut JoinSet<bool>,
+) {
+    // A retained message may be old, so it must not replace a deferred one. Brokers send it only once per connection.
+    if !inbound.message.is_retained()
+        && let Ok((_, topic @ Topic::Device(..))) = Topic::parse(inbound.message.topic())
+        && !throttle.admit(&topic, boottime_ms())
+    {
+        let has_replaced = throttle.defer(topic, inbound.acknowledge_early());
+        shared.refused.fetch_add(u64::from(has_replaced), Relaxed);
+    } else {
+        receive(shared, inbound, records);
     }
 }
 

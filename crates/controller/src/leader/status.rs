@@ -20,7 +20,7 @@ pub struct Status {
     pub instructions_published: u64,
     /// Number of start leases sent by this process.
     pub leases_answered: u64,
-    /// Number of rejected payloads: invalid MQTT messages, and reports that the kitchen refused.
+    /// Number of rejected payloads: invalid or excess MQTT messages, and reports that the kitchen refused.
     pub payloads_refused: u64,
     /// Replicas whose disks are nearly full. Only known while this node is in charge.
     pub storage_low: Vec<NodeId>,
