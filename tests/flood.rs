@@ -145,8 +145,8 @@ async fn send_bad_requests(api: String) {
 /// Sends a partial header or body, then trickles single bytes until the server closes the connection.
 async fn send_slowly(address: String, n: usize) {
     let mut socket = TcpStream::connect(address).await.expect("the server accepts the connection");
-    let head = "GET /v1/orders HTTP/1.1\r\nhost: x\r\nx-slow: ";
-    let body = "PUT /v1/orders/slow HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\n";
+    let head = "GET /v1/orders HTTP/1.1\r\nhost: localhost\r\nx-slow: ";
+    let body = "PUT /v1/orders/slow HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\n";
     let body = format!("{body}content-length: 1000000\r\n\r\n{{");
     let begun = match n % 4 {
         0 => head.to_owned(),
@@ -212,7 +212,7 @@ fn bad_and_slow_clients_do_not_delay_orders() {
 /// Follows the event stream until it contains the given text. Returns the number of bytes received.
 async fn follow(address: String, until: String, open: Arc<AtomicU64>) -> usize {
     let mut socket = TcpStream::connect(address).await.expect("the server accepts the connection");
-    socket.write_all(b"GET /v1/events HTTP/1.1\r\nhost: x\r\n\r\n").await.expect("the request can be sent");
+    socket.write_all(b"GET /v1/events HTTP/1.1\r\nhost: localhost\r\n\r\n").await.expect("the request can be sent");
     let (mut text, mut bytes, mut chunk) = (String::new(), 0, vec![0; 16 << 10]);
     loop {
         let read = socket.read(&mut chunk).await.expect("the stream stays open");

@@ -56,7 +56,7 @@ async fn ten_megabyte_body_is_refused_with_reason() {
 async fn client_receives_error_after_uploading_oversized_body() {
     let kitchen = Kitchen::without_menu(1).await;
     let mut socket = TcpStream::connect(kitchen.url(1, "").trim_start_matches("http://")).await.unwrap();
-    let head = format!("PUT /v1/orders/a HTTP/1.1\r\nhost: x\r\ncontent-length: {}\r\n\r\n", 10 << 20);
+    let head = format!("PUT /v1/orders/a HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n", 10 << 20);
     socket.write_all(head.as_bytes()).await.unwrap();
     socket.write_all(&vec![b' '; 10 << 20]).await.expect("the server reads the whole body");
     let mut answer = vec![0; 4_096];
@@ -116,7 +116,7 @@ async fn client_with_incomplete_request_header_is_disconnected() {
     let server = tokio::spawn(serve(listener, router, limits, stop.clone()));
 
     let mut slow = TcpStream::connect(address).await.unwrap();
-    slow.write_all(b"GET /livez HTTP/1.1\r\nhost: x\r\n").await.unwrap();
+    slow.write_all(b"GET /livez HTTP/1.1\r\nhost: localhost\r\n").await.unwrap();
     let answer = send(client().get(format!("http://{address}/livez"))).await;
     assert_eq!((answer.status, answer.text.as_str()), (StatusCode::OK, "ok\n"));
     let mut rest = vec![];

@@ -3,6 +3,7 @@
 use reqwest::{Method, StatusCode};
 use serde_json::json;
 
+use crate::doors::{ADMIN, closed};
 use crate::support::{Kitchen, client, send};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -44,7 +45,35 @@ async fn foreign_origin_cannot_read_or_write() {
         from(client().post(kitchen.url(1, "/v1/kitchen/drain"))).await.problem(403, "foreign-origin");
     }
     assert_eq!(kitchen.get("/v1/kitchen").await.expect(StatusCode::OK)["draining"], false);
-    // The replica's own page can change the kitchen, regardless of the host name that the browser uses.
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn own_page_with_token_works_under_any_host_name() {
+    let kitchen = Kitchen::with_access(1, closed()).await;
     let own = client().post(kitchen.url(1, "/v1/kitchen/drain")).header("origin", "http://k1.local:7400");
-    send(own.header("host", "k1.local:7400")).await.expect(StatusCode::OK);
+    send(own.header("host", "k1.local:7400").bearer_auth(ADMIN)).await.expect(StatusCode::OK);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn rebound_host_name_cannot_use_open_kitchen() {
+    let kitchen = Kitchen::without_menu(1).await;
+    let read = |host| send(client().get(kitchen.url(1, "/v1/kitchen")).header("host", host));
+    for host in ["evil.example:7400", "127.0.0.1.evil.example", "localhost.evil.example"] {
+        read(host).await.problem(403, "foreign-origin");
+        let write = client().post(kitchen.url(1, "/v1/kitchen/drain")).header("origin", format!("http://{host}"));
+        send(write.header("host", host)).await.problem(403, "foreign-origin");
+    }
+    for host in ["localhost:7400", "[::1]:7400"] {
+        assert_eq!(read(host).await.expect(StatusCode::OK)["draining"], false);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn web_page_cannot_use_raft_port() {
+    let kitchen = Kitchen::without_menu(1).await;
+    let url = format!("http://{}/raft/vote", kitchen.members[&1].node.peers()[&1].peer);
+    let request = client().post(url).header("x-brigade-cluster", "test").header("x-brigade-to", "1");
+    let response = request.header("origin", "http://evil.example").send().await.unwrap();
+    assert_eq!(response.status(), StatusCode::FORBIDDEN);
+    assert!(!response.headers().contains_key("x-brigade-disk"));
 }

@@ -59,6 +59,10 @@ impl IntoResponse for Refused {
 
 /// Rejects requests from another cluster or for another node. Rejects all requests after a fatal error.
 async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Response {
+    // Only browsers send this header. With DNS rebinding, a web page could reach a loopback port that has no TLS.
+    if request.headers().contains_key(axum::http::header::ORIGIN) {
+        return StatusCode::FORBIDDEN.into_response();
+    }
     let from = number(request.headers(), wire::FROM_HEADER);
     let admitted = admitted(&node, request.headers());
     let is_ours = !matches!(

@@ -6,6 +6,7 @@
 mod describe;
 mod escape;
 pub mod extract;
+mod host;
 mod problem;
 mod serve;
 mod stream;
@@ -14,6 +15,7 @@ mod wall;
 
 pub use describe::{Conventions, Header, Shape, complete, stream_message};
 pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};
+pub use host::is_allowed_host;
 pub use problem::{Document, ProblemKind, TYPE_PREFIX};
 pub use serve::{Limits, Peer, serve, serve_with};
 pub use stream::{IDLE, event_stream};

@@ -84,6 +84,8 @@ fn problems(shape: &Shape) -> Vec<Kind> {
         kinds.extend([Kind::NoQuorum, Kind::Stopping]);
     }
     if shape.is_read {
+        // Without tokens, reads are subject to the host name check.
+        kinds.push(Kind::ForeignOrigin);
         // Streams and polls have their own timeouts.
         kinds.extend((shape.path != super::events::PATH).then_some(Kind::TimeLimit));
     } else {

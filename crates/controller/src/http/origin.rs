@@ -33,6 +33,10 @@ enum Page {
 
 /// Allows requests from this kitchen's own web page, and rejects writes from other origins.
 pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
+    if api.sources().access.mode == access::Mode::Open && has_foreign_host(api, request.headers()) {
+        let detail = "a kitchen without tokens does not accept this host name: use localhost or an IP address";
+        return Problem::new(Kind::ForeignOrigin, detail).into_response();
+    }
     let Some(origin) = request.headers().get(header::ORIGIN).cloned() else {
         return access::guard(api, request, next).await;
     };
@@ -47,6 +51,13 @@ pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
         Page::OfMember if is_preflight(&request) => allow(origin, preflight()),
         Page::OfMember => allow(origin, access::guard(api, request, next).await),
     }
+}
+
+/// Detects DNS rebinding. Browsers always send the `Host` header. With tokens, this check is unnecessary, because the foreign page has none.
+fn has_foreign_host(api: &Api, headers: &HeaderMap) -> bool {
+    let is_member = |host: &str| addresses(api).iter().any(|address| address.eq_ignore_ascii_case(host));
+    let is_ours = |host: &str| brigade_web::is_allowed_host(host, &[]) || is_member(host);
+    headers.get(header::HOST).is_some_and(|host| !host.to_str().is_ok_and(is_ours))
 }
 
 fn classify_origin(api: &Api, origin: &HeaderValue, headers: &HeaderMap) -> Page {

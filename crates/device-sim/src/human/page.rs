@@ -213,7 +213,7 @@ async fn check_origin(State(tablet): State<Tablet>, request: Request, next: Next
 fn admit(headers: &HeaderMap, is_safe: bool, names: &[String]) -> Result<(), Problem> {
     let text = |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok());
     let host = text(header::HOST).unwrap_or_default();
-    if !is_allowed_host(host, names) {
+    if !brigade_web::is_allowed_host(host, names) {
         let detail = "this host name is not allowed: open the page by IP address, or start `brigade human` with --name and this name";
         return Err(Problem::new(Kind::ForeignName, detail));
     }
@@ -225,15 +225,6 @@ fn admit(headers: &HeaderMap, is_safe: bool, names: &[String]) -> Result<(), Pro
     Ok(())
 }
 
-/// Returns true for IP addresses and allowed names. An attacker can point a DNS name at this machine, but can't do the same with an IP address.
-fn is_allowed_host(host: &str, names: &[String]) -> bool {
-    let Ok(authority) = host.parse::<axum::http::uri::Authority>() else { return false };
-    let name = authority.host();
-    let address = name.trim_start_matches('[').trim_end_matches(']');
-    let is_address = address.parse::<std::net::IpAddr>().is_ok();
-    is_address || name.eq_ignore_ascii_case("localhost") || names.iter().any(|n| n.eq_ignore_ascii_case(name))
-}
-
 /// Rejects requests without the token, if one is set.
 async fn with_token(State(tablet): State<Tablet>, request: Request, next: Next) -> Response {
     let shown = bearer(request.headers()).map(PageAccess::digest);
@@ -243,20 +234,4 @@ async fn with_token(State(tablet): State<Tablet>, request: Request, next: Next) 
     }
     let refused = Problem::new(Kind::Unauthenticated, "the token is missing or wrong: send this tablet's token");
     refused.with_header(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")).into_response()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::is_allowed_host;
-
-    #[test]
-    fn only_ip_addresses_and_configured_host_names_are_allowed() {
-        let names = ["tablet.local".to_owned()];
-        for host in ["127.0.0.1:7480", "10.0.0.9", "[::1]:7480", "localhost:7480", "Tablet.local:7480"] {
-            assert!(is_allowed_host(host, &names), "{host}");
-        }
-        for host in ["evil.example:7480", "", "127.0.0.1.evil.example", "a b"] {
-            assert!(!is_allowed_host(host, &names), "{host}");
-        }
-    }
 }

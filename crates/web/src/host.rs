@@ -1,0 +1,26 @@
+//! Protects servers without tokens from DNS rebinding, in which a foreign web page points its own host name at the server.
+
+/// Returns true for IP addresses and allowed names. An attacker can point a DNS name at this machine, but can't do the same with an IP address.
+pub fn is_allowed_host(host: &str, names: &[String]) -> bool {
+    let Ok(authority) = host.parse::<axum::http::uri::Authority>() else { return false };
+    let name = authority.host();
+    let address = name.trim_start_matches('[').trim_end_matches(']');
+    let is_address = address.parse::<std::net::IpAddr>().is_ok();
+    is_address || name.eq_ignore_ascii_case("localhost") || names.iter().any(|n| n.eq_ignore_ascii_case(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_allowed_host;
+
+    #[test]
+    fn only_ip_addresses_and_configured_host_names_are_allowed() {
+        let names = ["tablet.local".to_owned()];
+        for host in ["127.0.0.1:7480", "10.0.0.9", "[::1]:7480", "localhost:7480", "Tablet.local:7480"] {
+            assert!(is_allowed_host(host, &names), "{host}");
+        }
+        for host in ["evil.example:7480", "", "127.0.0.1.evil.example", "a b"] {
+            assert!(!is_allowed_host(host, &names), "{host}");
+        }
+    }
+}
