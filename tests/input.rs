@@ -10,6 +10,8 @@ mod connections;
 mod logs;
 #[path = "input/rates.rs"]
 mod rates;
+#[path = "input/secrets.rs"]
+mod secrets;
 
 use brigade::kitchen::recipe::SPAN_MS_MAX;
 use std::time::{Duration, Instant};

@@ -21,6 +21,14 @@ let stream = null;
 export function learn(members) {
   known = members.filter(m => m.api).map(m => (m.api.includes("://") ? m.api : `${location.protocol}//${m.api}`).replace(/\/$/, ""));
   others = [...new Set([location.origin, ...known])];
+  if (known.length) restrictConnections();
+}
+
+/** Lets the page connect only to the members until it is reloaded. The server's policy is public, so it does not name them. */
+function restrictConnections() {
+  if (document.getElementById("member-policy")) return;
+  const policy = { id: "member-policy", httpEquiv: "content-security-policy", content: `connect-src 'self' ${known.join(" ")}` };
+  document.head.append(Object.assign(document.createElement("meta"), policy));
 }
 
 /** Returns false if the address of the page is not the address of a member. The other replicas then reject the page's requests. */

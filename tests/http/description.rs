@@ -121,7 +121,9 @@ async fn responses_that_contradict_openapi_document_are_detected() {
         answer
     };
     assert!(is_rejected("GET", "/v1/kitchen", &other(|a| a.status = StatusCode::ACCEPTED)), "undescribed status");
-    assert!(is_rejected("GET", "/v1/kitchen", &other(|a| drop(a.headers.remove("brigade-index")))), "missing header");
+    let mut refused = Kitchen::with_access(1, crate::doors::closed()).await.get("/v1/kitchen").await;
+    refused.headers.remove("www-authenticate");
+    assert!(is_rejected("GET", "/v1/kitchen", &refused), "missing header");
     assert!(
         is_rejected("GET", "/v1/kitchen", &other(|a| a.text = a.text.replace("\"open_orders\"", "\"open\""))),
         "missing member"

@@ -77,3 +77,12 @@ async fn web_page_cannot_use_raft_port() {
     assert_eq!(response.status(), StatusCode::FORBIDDEN);
     assert!(!response.headers().contains_key("x-brigade-disk"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn caller_without_token_learns_no_leader_index_or_member() {
+    let kitchen = Kitchen::with_access(1, closed()).await;
+    for path in ["/", "/livez", "/readyz", "/v1/kitchen"] {
+        let headers = format!("{:?}", kitchen.get(path).await.headers);
+        assert!(!headers.contains("brigade-") && !headers.contains("127.0.0.1"), "{path}: {headers}");
+    }
+}

@@ -30,8 +30,8 @@ async fn page_is_small_and_self_contained() {
     let files = files(&kitchen).await;
     assert!(files.iter().map(|(_, file)| file.text.len()).sum::<usize>() < BYTES_MAX);
     let policy = files[0].1.header("content-security-policy");
-    let member = kitchen.url(1, "");
-    assert!(policy.contains("default-src 'none'") && policy.contains(&member), "{policy}");
+    let port = kitchen.url(1, "").replace("127.0.0.1", "*");
+    assert!(policy.contains("default-src 'none'") && policy.contains(&port), "{policy}");
     for (path, file) in &files {
         let kind = match path.rsplit_once('.').map(|(_, end)| end) {
             Some("js") => "text/javascript; charset=utf-8",

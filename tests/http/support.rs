@@ -242,7 +242,12 @@ pub async fn send(request: reqwest::RequestBuilder) -> Answer {
     let (method, path) = (request.method().to_string(), request.url().path().to_owned());
     let answer = client.execute(request).await.unwrap();
     let (status, headers) = (answer.status(), answer.headers().clone());
-    assert!(headers.contains_key("brigade-node") && headers.contains_key("brigade-leader"), "{headers:?}");
+    if status.is_success() && path.starts_with("/v1/") && method != "OPTIONS" {
+        assert!(
+            ["brigade-index", "brigade-node", "brigade-leader"].iter().all(|name| headers.contains_key(*name)),
+            "{headers:?}"
+        );
+    }
     let answer = Answer { status, headers, text: answer.text().await.unwrap() };
     description::check_answer(&method, &path, &answer);
     answer

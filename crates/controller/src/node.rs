@@ -27,6 +27,7 @@ use crate::config::{BackendConfig, Config, Mode};
 use crate::http;
 use crate::leader::{self, HeartbeatRecorder};
 use brigade_broker::{Broker, Options as BrokerOptions};
+use brigade_net::files;
 use brigade_net::tls::{self, Acceptor, Dialer};
 use brigade_replica::{self as raft, RaftNode};
 use brigade_web::telemetry;
@@ -122,6 +123,9 @@ async fn open(config: &Config) -> Result<Opened> {
     let (dialer, _) = dialers(tls.as_ref());
     let node = RaftNode::start(raft::Options { observer, dialer, ..config.raft_options() }).await;
     let node = node.with_context(|| format!("data_dir {}", config.data_dir.display()))?;
+    if files::is_public(&config.data_dir) {
+        warn!("UNSAFE: other users of this machine can read data_dir. Run `chmod 700 {}`", config.data_dir.display());
+    }
     Ok(Opened { tls, broker, peers, api, chronicle, node })
 }
 
@@ -173,7 +177,7 @@ struct Stopped(Arc<str>);
 pub fn claim(data_dir: &Path) -> Result<File> {
     let unusable =
         || format!("data_dir {} can't be used: choose another, or give this user access to it", data_dir.display());
-    std::fs::create_dir_all(data_dir).with_context(unusable)?;
+    files::create_private_directory(data_dir).with_context(unusable)?;
     let own = File::open(data_dir).with_context(unusable)?;
     if let Err(TryLockError::WouldBlock) = own.try_lock() {
         bail!(

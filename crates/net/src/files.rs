@@ -1,8 +1,8 @@
 //! Writes files atomically, so that a crash never leaves an incomplete file.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 /// File mode for owner-only access.
@@ -24,6 +24,21 @@ pub fn replace(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<
     rename(&new, path)
 }
 
+/// Creates a directory that only its owner can access. An existing directory keeps its mode unless it is empty, because it may be shared.
+pub fn create_private_directory(path: &Path) -> io::Result<()> {
+    fs::create_dir_all(path)?;
+    if fs::read_dir(path)?.next().is_none() {
+        // This fails for a volume that belongs to another user. The volume is still usable.
+        let _ = fs::set_permissions(path, Permissions::from_mode(fs::metadata(path)?.permissions().mode() & !0o077));
+    }
+    Ok(())
+}
+
+/// Returns true if users other than the owner and the group have access.
+pub fn is_public(path: &Path) -> bool {
+    fs::metadata(path).is_ok_and(|file| file.permissions().mode() & 0o007 != 0)
+}
+
 /// Renames a file that has already been synced, and syncs its directory.
 pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)?;
@@ -37,8 +52,6 @@ pub fn sync_directory(path: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
-
     use super::*;
 
     #[test]

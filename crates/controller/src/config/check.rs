@@ -84,6 +84,12 @@ fn brokers(config: &Config, faults: &mut Vec<Error>) {
         address.is_some_and(|a| is_host_and_port(a) || (is_host(a) && !a.contains(':')))
     };
     for (n, url) in config.brokers.iter().enumerate() {
+        if url.contains('@') {
+            // Unlike the errors below, this one must not show the URL.
+            faults
+                .push(Error::Value(format!("entry {} in brokers contains a user or password: use broker_user", n + 1)));
+            continue;
+        }
         if !is_url(url) {
             let what = format!("entry {} in brokers", n + 1);
             faults.push(Error::Address { what, address: url.clone(), form: "mqtt://host:port or mqtts://host:port" });

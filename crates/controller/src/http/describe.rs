@@ -119,21 +119,22 @@ fn parameters(shape: &Shape) -> Vec<Value> {
 fn headers() -> Vec<Header> {
     let header = |what: &str, schema: Value| json!({ "description": what, "schema": schema });
     let always = |what: &str, schema: Value| json!({ "description": what, "required": true, "schema": schema });
+    let authorized = |what: &str, schema: Value| header(&format!("{what} Sent only to authorized callers."), schema);
     let number = json!({ "type": "string", "pattern": "^[0-9]+$" });
     vec![
         (
             "brigade-index",
             |_, _| true,
-            always(
+            authorized(
                 "Log index of the state in this response. Pass it to `/v1/events` as `after` to get all later events.",
                 number.clone(),
             ),
         ),
-        ("brigade-node", |_, _| true, always("Node ID of the replica that served the request.", number)),
+        ("brigade-node", |_, _| true, authorized("Node ID of the replica that served the request.", number)),
         (
             "brigade-leader",
             |_, _| true,
-            always("Node ID of the leader, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
+            authorized("Node ID of the leader, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
         ),
         (
             "brigade-staleness-ms",

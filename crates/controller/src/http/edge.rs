@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Response};
 use tokio::time::{Instant, timeout};
 
 use super::Api;
+use super::access::Caller;
 use super::answer::INDEX_HEADER;
 use super::origin;
 use super::problems::{Kind, Problem};
@@ -25,7 +26,7 @@ pub const LEADER_HEADER: HeaderName = HeaderName::from_static("brigade-leader");
 /// limits.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Runs a request with a timeout and adds the `brigade-*` headers to the response.
+/// Runs a request with a timeout. Adds the `brigade-*` headers to the response if the caller is authorized.
 pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Response {
     let begun = Instant::now();
     let method = request.method().clone();
@@ -38,7 +39,9 @@ pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Respo
         let answer = origin::check_origin(&api, request, next);
         timeout(REQUEST_TIMEOUT, answer).await.unwrap_or_else(|_| too_slow(&method).into_response())
     };
-    label(&api, index, &mut response);
+    if response.extensions().get::<Caller>().and_then(Caller::role).is_some() {
+        label(&api, index, &mut response);
+    }
     count(&method, route, &response, begun);
     response
 }

@@ -3,6 +3,8 @@
 //!
 //! Browsers cache the files, but revalidate them on every use, so that old and new files are not mixed after an update.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -87,7 +89,7 @@ fn described(file: File) -> Paths {
 
 /// `GET /`: returns the kitchen's web page.
 ///
-/// The page can only connect to replicas of this kitchen.
+/// After signing in, the page can only connect to replicas of this kitchen.
 #[utoipa::path(
     get,
     path = "/",
@@ -101,10 +103,13 @@ fn described(file: File) -> Paths {
     ),
 )]
 async fn index(State(api): State<Api>, headers: HeaderMap) -> Response {
-    let members: Vec<String> = origin::addresses(&api).iter().map(|a| format!(" http://{a} https://{a}")).collect();
+    // The page is public, so its policy lists only ports. After signing in, the page narrows it to the members (assets/page/link.js).
+    let allow_port =
+        |address: &String| address.rsplit_once(':').map(|(_, port)| format!(" http://*:{port} https://*:{port}"));
+    let ports: BTreeSet<String> = origin::addresses(&api).iter().filter_map(allow_port).collect();
     let policy = format!(
         "default-src 'none'; img-src data:; style-src 'self'; script-src 'self'; connect-src 'self'{}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
-        members.concat()
+        String::from_iter(ports)
     );
     ([(header::CONTENT_SECURITY_POLICY, policy)], serve(INDEX, &headers)).into_response()
 }

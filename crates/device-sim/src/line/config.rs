@@ -113,7 +113,7 @@ impl Line {
 
     /// Parses and checks the text of a line file.
     pub fn parse(text: &str) -> Result<Self, Error> {
-        let line: Self = toml::from_str(text).map_err(|error| parse_error(&error))?;
+        let line: Self = toml::from_str(text).map_err(|error| parse_error(text, &error))?;
         line.check()?;
         Ok(line)
     }
@@ -163,9 +163,13 @@ impl Line {
     }
 }
 
-fn parse_error(error: &toml::de::Error) -> Error {
+fn parse_error(text: &str, error: &toml::de::Error) -> Error {
     // The message quotes the invalid part of the file, which can be very long.
-    let why: String = error.to_string().trim().chars().take(WHY_MAX).collect();
+    let mut why: String = error.to_string().trim().chars().take(WHY_MAX).collect();
+    let line = text.bytes().take(error.span().map_or(0, |span| span.start)).filter(|byte| *byte == b'\n').count();
+    if text.lines().nth(line).is_some_and(|line| line.replace([' ', '\t'], "").contains("key=")) {
+        why = format!("line {} is not shown, because it contains a key. Keys must be in double quotes", line + 1);
+    }
     let key = error.message().strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
     match key {
         Some(key) => Error::UnknownKey { key: key.to_owned(), why },

@@ -117,8 +117,11 @@ pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
     match admit(api, &request) {
         Ok(caller) => {
             super::shares::assign_connection(&request, &caller);
-            request.extensions_mut().insert(caller);
-            forward::to_leader(api, request, next).await
+            request.extensions_mut().insert(caller.clone());
+            let mut response = forward::to_leader(api, request, next).await;
+            // `edge` describes the cluster only to known callers.
+            response.extensions_mut().insert(caller);
+            response
         }
         Err(problem) => refuse(problem),
     }
