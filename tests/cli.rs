@@ -11,7 +11,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 76] = [
+const COMMANDS: [&str; 77] = [
     "",
     "controller",
     "backend",
@@ -24,6 +24,7 @@ const COMMANDS: [&str; 76] = [
     "simulate",
     "certs",
     "certs issue",
+    "certs revoke",
     "certs show",
     "completions",
     "health",

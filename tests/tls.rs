@@ -3,13 +3,15 @@
 
 #[path = "support/process.rs"]
 mod process;
+#[path = "tls/thieves.rs"]
+mod thieves;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use brigade::tls::{Dialer, Identity};
+use brigade::tls::{Dialer, Identity, PeerHttp};
 use process::{Process, brigade, free_address, run, wait_for};
 use reqwest::header::AUTHORIZATION;
 use serde_json::{Value, json};
@@ -73,11 +75,12 @@ impl Kitchen {
         let config = |n: usize| {
             let text = format!(
                 "kitchen = \"k1\"\nnode = {}\ndata_dir = {:?}\nbrokers = [\"mqtts://{broker}\"]\nnodes = {nodes}\n\
-                 access = {{ admin_token_file = {:?} }}\n[tls]\ndir = {:?}\n[menu]\nspeed = 60\n",
+                 access = {{ admin_token_file = {:?} }}\n[tls]\ndir = {:?}\ncluster_secret_file = {:?}\n[menu]\nspeed = 60\n",
                 n + 1,
                 dir.path().join(format!("data{}", n + 1)),
                 write(dir.path(), "admin-token", TOKEN),
                 dir.path().join(format!("certs/node-{}", n + 1)),
+                dir.path().join("certs/cluster-secret"),
             );
             write(dir.path(), &format!("node{}.toml", n + 1), &text)
         };
@@ -145,6 +148,11 @@ impl Kitchen {
         self.send(client(dialer).get(url)).is_some()
     }
 
+    /// Returns true if the peer port at `address` sends any response to this client.
+    fn serves_peer(&self, dialer: &Dialer, address: &str) -> bool {
+        self.runtime.block_on(PeerHttp::new(dialer).get(&format!("https://{address}/witness"))).is_ok()
+    }
+
     fn leader(&self) -> usize {
         let leader = || Some(self.get("/v1/cluster?consistency=stale")?["leader"].as_u64()? as usize - 1);
         wait_for("a leader", leader)
@@ -177,8 +185,7 @@ fn kitchen_works_over_tls_and_rejects_wrong_certificates() {
     let peers_ca = kitchen.path("peers-ca.pem");
     let identity = |cert: &str, key: &str| Identity::load(&kitchen.path(cert), &kitchen.path(key)).unwrap();
     let witness = format!("https://{peer}/witness");
-    let replica = identity("node-1/peer.pem", "node-1/peer.key");
-    assert!(kitchen.answers(&Dialer::between_peers(&peers_ca, replica).unwrap(), &witness));
+    assert!(kitchen.serves_peer(&thieves::load_replica(kitchen.dir.path(), 1).peers, &peer));
     let nobody = Dialer::trusting(&peers_ca).unwrap();
     assert!(!kitchen.answers(&nobody, &witness), "a client without a certificate must be rejected");
     let client = identity("node-1/node.pem", "node-1/node.key");

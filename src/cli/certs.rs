@@ -1,7 +1,9 @@
-//! `brigade certs`: creates a kitchen's certificate authorities (CAs), issues certificates for its nodes, and shows certificates.
+//! `brigade certs`: creates a kitchen's certificate authorities (CAs), and issues, revokes and shows certificates.
 //!
 //! One directory contains both CAs and a directory for each node. Copy only a node's own directory to its machine, because anyone with a
 //! CA's key can impersonate a replica.
+
+mod revoke;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -12,11 +14,14 @@ use clap::Subcommand;
 
 use crate::config::{Config, NodeConfig};
 use crate::protocol::Id;
-use crate::tls::authority::{Authority, Summary, write};
+use crate::tls::authority::{Authority, Summary, write, write_secret};
 use crate::tls::{CA, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA};
 
 /// Certificates that expire within this many days are renewed.
 const RENEW_DAYS: i64 = 60;
+
+/// File name of the key of the replicas' CA.
+const PEERS_CA_KEY: &str = "peers-ca.key";
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -30,6 +35,8 @@ enum Command {
     ///
     /// Certificates that expire within 60 days are renewed. Each node and each --service gets its own directory.
     Issue(Issue),
+    /// Revoke a node's peer certificates, and issue a new one
+    Revoke(revoke::Revoke),
     /// Show the subject, names and expiry of certificates
     Show {
         /// Certificate files (PEM)
@@ -57,10 +64,11 @@ struct Issue {
     renew: bool,
 }
 
-/// Issues or shows certificates.
+/// Issues, revokes or shows certificates.
 pub fn run(args: Args) -> Result<()> {
     match args.command {
         Command::Issue(issue) => issue.run(),
+        Command::Revoke(revoke) => revoke.run(),
         Command::Show { files } => files.iter().try_for_each(|path| show(path)),
     }
 }
@@ -70,18 +78,30 @@ impl Issue {
         let config = Config::read(&self.config)?;
         std::fs::create_dir_all(&self.out).with_context(|| format!("can't create directory {}", self.out.display()))?;
         let public = self.authority(CA, "ca.key", &format!("Brigade kitchen {}", config.kitchen))?;
-        let peers = self.authority(PEERS_CA, "peers-ca.key", &format!("Brigade replicas of {}", config.kitchen))?;
+        let peers = self.authority(PEERS_CA, PEERS_CA_KEY, &format!("Brigade replicas of {}", config.kitchen))?;
         for node in &config.nodes {
             self.issue(&config, node, &public, &peers)?;
         }
         for service in &self.services {
             self.issue_service(&config, service.as_str(), &public)?;
         }
+        revoke::distribute_list(&self.out)?;
+        self.create_cluster_secret()?;
         println!(
             "Copy each node's directory to that node, and set tls.dir to its path. Keep {} on this machine only: it contains the CAs' keys",
             self.out.display()
         );
         println!("Browsers, devices, ctl and the backend need the CA certificate {}", self.out.join(CA).display());
+        Ok(())
+    }
+
+    /// The secret is not in the nodes' directories, so that a copy of one directory is not enough to act as a replica.
+    fn create_cluster_secret(&self) -> Result<()> {
+        let path = self.out.join("cluster-secret");
+        if !path.exists() {
+            write_secret(&path, &crate::secret::draw(""))?;
+        }
+        println!("Copy {} to each node, outside tls.dir, and set tls.cluster_secret_file to its path", path.display());
         Ok(())
     }
 
@@ -111,6 +131,7 @@ impl Issue {
         names.extend(self.names.iter().cloned());
         let public_names: Vec<String> = names.into_iter().collect();
         self.issue_if_needed(public, &subject, &public_names, &dir.join(NODE), &dir.join(NODE_KEY))?;
+        revoke::archive_certificate(&self.out, node.id)?;
         self.issue_if_needed(peers, &subject, &peer_names, &dir.join(PEER), &dir.join(PEER_KEY))
     }
 

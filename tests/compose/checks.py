@@ -57,7 +57,7 @@ def check_sandbox(site):
 
 def check_secrets(site):
     """Checks that logs and environment variables contain no secrets. Everyone with access to the Docker socket can read both."""
-    files = ["admin-token", "operator-token", "kitchen-token", "postgres-password", "mosquitto/controller-password"]
+    files = ["certs/cluster-secret", "admin-token", "operator-token", "kitchen-token", "postgres-password", "mosquitto/controller-password"]
     secrets = [site.secret(file) for file in files]
     assert all(len(secret) >= 32 for secret in secrets) and len(set(secrets)) == len(secrets)
     logs = site.compose("logs", "--no-color").stdout

@@ -27,7 +27,7 @@ use brigade_broker as broker;
 use brigade_kitchen::ceiling::BAKE_MS_MAX;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::{Millis, NodeId, Recipe, Rules, Settings};
-use brigade_net::tls::{Dialer, Identity};
+use brigade_net::tls::{self, ClusterSecret, Dialer, Identity};
 use brigade_protocol as protocol;
 use brigade_replica as raft;
 use brigade_web::telemetry;
@@ -193,6 +193,22 @@ impl Default for StorageConfig {
 pub struct TlsConfig {
     /// Directory with this node's certificates, as created by `brigade certs issue`.
     pub dir: PathBuf,
+    /// File with a secret that replicas must have in addition to their certificates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_secret_file: Option<PathBuf>,
+    /// Accepts replicas without the cluster secret, while it is being introduced or replaced.
+    #[serde(default)]
+    pub cluster_secret_optional: bool,
+}
+
+impl TlsConfig {
+    /// Loads the certificates, the revocation list and the cluster secret.
+    pub fn load(&self) -> Result<tls::Node, Error> {
+        let secret =
+            self.cluster_secret_file.as_ref().map(|path| ClusterSecret::load(path, self.cluster_secret_optional));
+        let secret = secret.transpose().map_err(|error| Error::Value(format!("tls.cluster_secret_file: {error}")))?;
+        tls::Node::load(&self.dir, secret).map_err(|error| Error::Value(format!("tls.dir: {error}")))
+    }
 }
 
 /// Menu for a new kitchen.

@@ -54,6 +54,7 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let recording = chronicle.map(|chronicle| services.spawn(chronicle.follow(status.subscribe())));
     services.spawn(serve_peers(peers, node.clone(), recorder.clone(), peers_acceptor, services.stop.clone()));
     if let Some(tls) = tls {
+        services.spawn(tls.revocations.follow(services.stop.clone()));
         services.spawn(tls::follow(vec![tls.public, tls.peer], services.stop.clone()));
     }
     node.bootstrap().await?;
@@ -112,7 +113,7 @@ struct Opened {
 
 async fn open(config: &Config) -> Result<Opened> {
     let (peer_address, api_address) = config.listen_addresses()?;
-    let tls = config.tls.as_ref().map(|tls| tls::Node::load(&tls.dir)).transpose()?;
+    let tls = config.tls.as_ref().map(|tls| tls.load()).transpose()?;
     let broker = config.broker_options(tls.as_ref().map(|tls| tls.public.clone()));
     let broker = broker.map(|options| start_broker(options, "embedded_broker")).transpose()?;
     let peers = bind(peer_address, "other replicas", "peer or listen_peer")?;

@@ -7,6 +7,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::http::request::Builder as RequestBuilder;
 use openraft::OptionalSend;
 use openraft::alias::SnapshotOf;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout as RpcTimeout, Unreachable};
@@ -15,13 +16,13 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
 };
-use reqwest::{Client, RequestBuilder};
+use reqwest::Body;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio_util::io::ReaderStream;
 
 use brigade_kitchen::NodeId;
-use brigade_net::tls::Dialer;
+use brigade_net::tls::PeerHttp;
 
 use super::codec;
 use super::disks::Disks;
@@ -39,9 +40,9 @@ pub(crate) struct Network {
     cluster: String,
     node: NodeId,
     append_deadline: Duration,
-    entries: Client,
-    heartbeats: Client,
-    snapshots: Client,
+    entries: PeerHttp,
+    heartbeats: PeerHttp,
+    snapshots: PeerHttp,
     disks: Arc<Disks>,
     rules: Arc<PeerRules>,
     sidelines: Arc<Sidelines>,
@@ -57,23 +58,23 @@ impl Network {
         rules: Arc<PeerRules>,
         sidelines: Arc<Sidelines>,
         replica: Arc<Replica>,
-    ) -> reqwest::Result<Self> {
-        Ok(Self {
+    ) -> Self {
+        Self {
             cluster: options.cluster.clone(),
             node: options.node_id,
             append_deadline: options.append_deadline(),
-            entries: client(&options.dialer)?,
-            heartbeats: client(&options.dialer)?,
-            snapshots: client(&options.dialer)?,
+            entries: PeerHttp::new(&options.dialer),
+            heartbeats: PeerHttp::new(&options.dialer),
+            snapshots: PeerHttp::new(&options.dialer),
             disks,
             rules,
             sidelines,
             replica,
             scheme: options.dialer.scheme(),
-        })
+        }
     }
 
-    fn to(&self, target: NodeId, peer: &Peer, client: &Client) -> PeerClient {
+    fn to(&self, target: NodeId, peer: &Peer, client: &PeerHttp) -> PeerClient {
         PeerClient {
             client: client.clone(),
             cluster: self.cluster.clone(),
@@ -110,12 +111,6 @@ impl Network {
     }
 }
 
-fn client(dialer: &Dialer) -> reqwest::Result<Client> {
-    let client = dialer.http().connect_timeout(Duration::from_millis(500));
-    // Must be shorter than the server's idle timeout.
-    client.pool_idle_timeout(Duration::from_secs(60)).build()
-}
-
 impl RaftNetworkFactory<Types> for Network {
     type Network = PeerClient;
 
@@ -134,7 +129,7 @@ impl RaftNetworkFactory<Types> for Network {
 
 /// A client for requests to one peer.
 pub(crate) struct PeerClient {
-    client: Client,
+    client: PeerHttp,
     cluster: String,
     node: NodeId,
     target: NodeId,
@@ -168,7 +163,9 @@ pub(crate) enum PeerExit {
 
 impl PeerClient {
     async fn wait_for_peer_exit(&self) -> PeerExit {
-        let Ok(mut response) = self.request(wire::ALIVE).send().await else { return PeerExit::Other };
+        let Ok(mut response) = self.client.send(self.request(wire::ALIVE), Body::default()).await else {
+            return PeerExit::Other;
+        };
         if !response.status().is_success() {
             return PeerExit::Other;
         }
@@ -182,7 +179,7 @@ impl PeerClient {
     }
 
     fn request(&self, path: &str) -> RequestBuilder {
-        let request = self.client.post(format!("{}{path}", self.url));
+        let request = RequestBuilder::new().method("POST").uri(format!("{}{path}", self.url));
         let request = request.header(wire::CLUSTER_HEADER, &self.cluster).header(wire::TO_HEADER, self.target);
         let request = request.header(wire::FROM_HEADER, self.node).header(wire::DISK_HEADER, self.disks.own_disk());
         let (edition, seen) = (self.disks.own_edition(), self.disks.edition_of(self.target));
@@ -198,7 +195,7 @@ impl PeerClient {
         body: &B,
         limit: Duration,
     ) -> Result<A, PeerRequestError> {
-        self.send(self.request(path).timeout(limit).body(codec::encode(body)), limit).await
+        self.send(self.request(path), codec::encode(body).into(), limit).await
     }
 
     async fn rpc<B: Serialize, A: DeserializeOwned>(
@@ -209,7 +206,7 @@ impl PeerClient {
         limit: Duration,
     ) -> Result<A, RPCError<Types>> {
         let request = self.request(path).header(wire::CLOCK_HEADER, self.clock());
-        let response = self.send(request.timeout(limit).body(codec::encode(body)), limit).await;
+        let response = self.send(request, codec::encode(body).into(), limit).await;
         response.map_err(|why| match why {
             PeerRequestError::Late(timeout) => self.late(action, timeout).into(),
             PeerRequestError::Refused(_) | PeerRequestError::Failed(_) => Unreachable::new(&why).into(),
@@ -222,9 +219,18 @@ impl PeerClient {
         if anchor.measured { anchor.now().to_string() } else { String::new() }
     }
 
+    async fn send<A: DeserializeOwned>(
+        &self,
+        request: RequestBuilder,
+        body: Body,
+        limit: Duration,
+    ) -> Result<A, PeerRequestError> {
+        tokio::time::timeout(limit, self.exchange(request, body)).await.unwrap_or(Err(PeerRequestError::Late(limit)))
+    }
+
     /// Sends a request and decodes the response. Rejects the response if the peer's disk ID has changed.
-    async fn send<A: DeserializeOwned>(&self, request: RequestBuilder, limit: Duration) -> Result<A, PeerRequestError> {
-        let response = request.send().await.map_err(|e| failed(e, limit))?;
+    async fn exchange<A: DeserializeOwned>(&self, request: RequestBuilder, body: Body) -> Result<A, PeerRequestError> {
+        let response = self.client.send(request, body).await.map_err(failed)?;
         let status = response.status();
         let says = |name| response.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
         let (disk, edition) = (says(wire::DISK_HEADER).to_owned(), says(wire::EDITION_HEADER).parse().unwrap_or(0));
@@ -234,7 +240,7 @@ impl PeerClient {
         let rules = response.headers().get(wire::RULES_HEADER).and_then(|value| value.to_str().ok());
         let rules = rules.map(str::to_owned);
         let sideline = says(wire::SIDELINE_HEADER).to_owned();
-        let body = response.bytes().await.map_err(|e| failed(e, limit))?;
+        let body = response.bytes().await.map_err(failed)?;
         if !status.is_success() {
             let refused = serde_json::from_slice(&body).map(PeerRequestError::Refused);
             return Err(refused.unwrap_or_else(|_| PeerRequestError::Failed(format!("status {status}"))));
@@ -280,17 +286,14 @@ impl PeerClient {
         let file = snapshot.into_file().map_err(|e| failed(&e))?;
         let vote = serde_json::to_string(&vote).map_err(|e| failed(&e))?;
         let content = ReaderStream::with_capacity(tokio::fs::File::from_std(file), 256 * 1024);
-        let body = reqwest::Body::wrap_stream(content);
+        let body = Body::wrap_stream(content);
         let request = self.request(wire::SNAPSHOT).header(wire::VOTE_HEADER, vote);
-        self.send(request.timeout(limit).body(body), limit).await
+        self.send(request, body, limit).await
     }
 }
 
-fn failed(error: reqwest::Error, limit: Duration) -> PeerRequestError {
-    match error.is_timeout() && !error.is_connect() {
-        true => PeerRequestError::Late(limit),
-        false => PeerRequestError::Failed(format!("{:?}", error.without_url())),
-    }
+fn failed(error: impl std::fmt::Debug) -> PeerRequestError {
+    PeerRequestError::Failed(format!("{error:?}"))
 }
 
 impl RaftNetworkV2<Types> for PeerClient {

@@ -146,8 +146,7 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
         Error::Value(format!("log.filter is {filter:?}: {error}. A valid example is \"info,openraft=warn\""))
     }));
     menu(config, faults);
-    let tls = config.tls.as_ref().and_then(|tls| brigade_net::tls::Node::load(&tls.dir).err());
-    faults.extend(tls.map(|error| Error::Value(format!("tls.dir: {error}"))));
+    faults.extend(config.tls.as_ref().and_then(|tls| tls.load().err()));
     faults.extend(config.traces.as_ref().and_then(|traces| traces.fault()).map(Error::Value));
     let listens = config.listen_addresses().ok().map(|(_, api)| api);
     faults.extend(config.access.faults(listens).into_iter().map(Error::Value));
@@ -209,6 +208,9 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
     let is_local = |url: &&String| ["127.", "localhost", "[::1]"].iter().any(|host| url.contains(&format!("//{host}")));
     let plain_broker = config.brokers.iter().find(|url| url.starts_with("mqtt://") && !is_local(url));
     let notes = [
+        config.tls.as_ref().filter(|tls| tls.cluster_secret_file.is_none() || tls.cluster_secret_optional).map(|_| {
+            "UNSAFE: replicas need no cluster secret: the thief of one node's certificate can take over the kitchen. Set tls.cluster_secret_file, without tls.cluster_secret_optional".to_owned()
+        }),
         (is_plain && beyond_loopback(peer)).then(|| {
             "UNSAFE: no TLS between replicas (peers_trust_network): anyone who can reach the peer port can take over the kitchen".to_owned()
         }),

@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 
 use brigade_kitchen::{DeviceId, Millis, NodeId};
 use brigade_net::clock::boottime_ms;
+use brigade_net::tls::PeerHttp;
 use brigade_protocol::{Heartbeat, Leaf, Topic, decode};
 use brigade_replica::RaftNode;
 
@@ -106,11 +107,12 @@ impl HeartbeatRecorder {
 
 /// Asks all other replicas in parallel which devices they have heard from. Replicas that do not respond in time are
 /// omitted.
-pub async fn ask_others(http: &reqwest::Client, urls: &[String]) -> Vec<HeartbeatReport> {
+pub async fn ask_others(http: &PeerHttp, urls: &[String]) -> Vec<HeartbeatReport> {
     let mut asked = JoinSet::new();
     for url in urls {
-        let request = http.get(url).timeout(Duration::from_millis(400)).send();
-        asked.spawn(async move { request.await.ok()?.json::<HeartbeatReport>().await.ok() });
+        let (http, url) = (http.clone(), url.clone());
+        let request = async move { http.get(&url).await.ok()?.json::<HeartbeatReport>().await.ok() };
+        asked.spawn(async move { tokio::time::timeout(Duration::from_millis(400), request).await.ok()? });
     }
     asked.join_all().await.into_iter().flatten().collect()
 }

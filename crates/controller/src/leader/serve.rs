@@ -226,8 +226,7 @@ fn publish(shared: &Shared, link: Option<usize>, device: &DeviceId, cmd: &Cmd) -
 /// Watches the devices' heartbeats and this node's own connections until another node should take charge. Returns the
 /// reason.
 pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
-    let dialer = &shared.options.peer_dialer;
-    let http = dialer.http().build().expect("the options of the HTTP client are valid");
+    let http = brigade_net::tls::PeerHttp::new(&shared.options.peer_dialer);
     let mut reports: (Millis, Vec<HeartbeatReport>) = (0, Vec::new());
     let mut detector = ImpairmentDetector::default();
     loop {

@@ -9,16 +9,19 @@ use rustls::ServerConfig;
 use rustls::server::WebPkiClientVerifier;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::server::TlsStream;
 
-use super::{Error, Identity, provider, roots};
+use super::peer_checks::PeerChecks;
+use super::{Error, Identity, Stream, provider, roots};
 
-/// ALPN protocol of the API and of connections between replicas.
+/// ALPN protocol of the API.
 const HTTP: &[&[u8]] = &[b"http/1.1"];
 
 /// Accepts TLS connections over TCP. Clones share the session cache.
 #[derive(Clone)]
-pub struct Acceptor(TlsAcceptor);
+pub struct Acceptor {
+    tls: TlsAcceptor,
+    checks: Option<Arc<PeerChecks>>,
+}
 
 impl fmt::Debug for Acceptor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -43,22 +46,31 @@ impl Acceptor {
     }
 
     /// Creates an acceptor for connections between replicas. It rejects clients without a certificate from the CA in `authority`.
-    pub fn for_peers(authority: &Path, identity: Arc<Identity>) -> Result<Self, Error> {
+    pub(super) fn for_peers(authority: &Path, identity: Arc<Identity>, checks: Arc<PeerChecks>) -> Result<Self, Error> {
         let verifier = WebPkiClientVerifier::builder_with_provider(roots(authority)?, provider()).build();
         let form = |why: String| Error::Form { path: authority.to_owned(), what: "CA certificate", why };
         let verifier = verifier.map_err(|why| form(why.to_string()))?;
         let builder = ServerConfig::builder_with_provider(provider());
         let builder = builder.with_protocol_versions(&[&rustls::version::TLS13]).expect("ring supports TLS 1.3");
-        Ok(Self::of(builder.with_client_cert_verifier(verifier).with_cert_resolver(identity), HTTP))
+        let mut config = builder.with_client_cert_verifier(verifier).with_cert_resolver(identity);
+        config.alpn_protocols = checks.list_protocols();
+        // A resumed session keeps its certificates. It would lock out a replica that has replaced a revoked one.
+        config.send_tls13_tickets = 0;
+        Ok(Self { tls: TlsAcceptor::from(Arc::new(config)), checks: Some(checks) })
     }
 
     fn of(mut config: ServerConfig, protocols: &[&[u8]]) -> Self {
         config.alpn_protocols = protocols.iter().map(|name| name.to_vec()).collect();
-        Self(TlsAcceptor::from(Arc::new(config)))
+        Self { tls: TlsAcceptor::from(Arc::new(config)), checks: None }
     }
 
-    /// Performs the TLS handshake.
-    pub async fn accept(&self, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
-        self.0.accept(stream).await
+    /// Performs the TLS handshake and, between replicas, the further checks.
+    pub async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
+        let stream = self.tls.accept(stream).await?;
+        match &self.checks {
+            // The box keeps this future small for the API's many connections.
+            Some(checks) => Box::pin(checks.admit_peer(stream.into())).await,
+            None => Ok(Stream::new(stream)),
+        }
     }
 }

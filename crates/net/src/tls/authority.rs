@@ -3,10 +3,12 @@
 //! Keep the CAs' private keys away from the nodes, because anyone who has one can impersonate a replica. Private keys are readable only by
 //! their owner (0600). Each file is written under a temporary name and then renamed, so that no process reads an incomplete file.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use rcgen::{
-    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType, ExtendedKeyUsagePurpose, IsCa,
+    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, RevocationReason, RevokedCertParams, SerialNumber,
 };
 use rustls::pki_types::CertificateDer;
 use time::{Duration, OffsetDateTime};
@@ -35,7 +37,8 @@ impl Authority {
         if certificate.exists() { Self::load(certificate, key) } else { Self::create(certificate, key, name) }
     }
 
-    fn load(certificate: &Path, key: &Path) -> Result<Self, Error> {
+    /// Loads an existing CA.
+    pub fn load(certificate: &Path, key: &Path) -> Result<Self, Error> {
         let text =
             |path: &Path| std::fs::read_to_string(path).map_err(|source| Error::File { path: path.to_owned(), source });
         let form =
@@ -80,6 +83,27 @@ impl Authority {
         write_secret(key, &pair.serialize_pem())?;
         write(certificate, &signed.pem())
     }
+
+    /// Returns a revocation list in PEM format. `serials` must include all earlier revocations.
+    pub fn sign_revocations(&self, serials: &BTreeSet<Vec<u8>>) -> Result<String, Error> {
+        let now = OffsetDateTime::now_utc();
+        let revoke = |serial: &Vec<u8>| RevokedCertParams {
+            serial_number: SerialNumber::from_slice(serial),
+            revocation_time: now,
+            reason_code: Some(RevocationReason::KeyCompromise),
+            invalidity_date: None,
+        };
+        let list = CertificateRevocationListParams {
+            this_update: now,
+            next_update: now + Duration::days(AUTHORITY_DAYS),
+            // The list only grows, so its length serves as its version.
+            crl_number: SerialNumber::from(serials.len() as u64),
+            issuing_distribution_point: None,
+            revoked_certs: serials.iter().map(revoke).collect(),
+            key_identifier_method: KeyIdMethod::Sha256,
+        };
+        list.signed_by(&self.issuer).and_then(|signed| signed.pem()).map_err(make)
+    }
 }
 
 fn valid_for(params: &mut CertificateParams, days: i64) {
@@ -117,6 +141,8 @@ pub struct Summary {
     pub names: Vec<String>,
     /// Expiry time, in seconds since 1970.
     pub expires_s: i64,
+    /// Serial number, big-endian.
+    pub serial: Vec<u8>,
 }
 
 impl Summary {
@@ -137,6 +163,7 @@ impl Summary {
             issuer: parsed.issuer().to_string(),
             names: names.filter_map(name).collect(),
             expires_s: parsed.validity().not_after.timestamp(),
+            serial: parsed.serial.to_bytes_be(),
         })
     }
 

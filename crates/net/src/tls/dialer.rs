@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use rustls::{ClientConfig, RootCertStore};
 
-#[cfg(feature = "server")]
-use super::Identity;
 use super::{Error, provider, roots};
+#[cfg(feature = "server")]
+use super::{Identity, Stream, peer_checks::PeerChecks};
 
 /// Default TCP connect timeout.
 #[cfg(feature = "server")]
@@ -20,6 +20,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Dialer {
     config: Arc<ClientConfig>,
     scheme: &'static str,
+    #[cfg(feature = "server")]
+    checks: Option<Arc<PeerChecks>>,
 }
 
 /// The default is a plain dialer.
@@ -30,16 +32,25 @@ impl Default for Dialer {
 }
 
 impl Dialer {
+    fn new(config: Arc<ClientConfig>, scheme: &'static str) -> Self {
+        Self {
+            config,
+            scheme,
+            #[cfg(feature = "server")]
+            checks: None,
+        }
+    }
+
     /// Creates a dialer for plain HTTP and MQTT. It trusts no CA, so TLS connections fail.
     pub fn plain() -> Self {
         static WITHOUT_ROOTS: OnceLock<Arc<ClientConfig>> = OnceLock::new();
         let config = WITHOUT_ROOTS.get_or_init(|| client(Arc::new(RootCertStore::empty())));
-        Self { config: config.clone(), scheme: "http" }
+        Self::new(config.clone(), "http")
     }
 
     /// Creates a dialer that trusts the CAs in the file `authority`.
     pub fn trusting(authority: &Path) -> Result<Self, Error> {
-        Ok(Self { config: client(roots(authority)?), scheme: "https" })
+        Ok(Self::new(client(roots(authority)?), "https"))
     }
 
     /// Creates a dialer that trusts the CAs in the system's trust store.
@@ -47,7 +58,7 @@ impl Dialer {
         let mut roots = RootCertStore::empty();
         // Without a trust store, TLS connections fail with an error.
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        Self { config: client(Arc::new(roots)), scheme: "https" }
+        Self::new(client(Arc::new(roots)), "https")
     }
 
     /// Creates a dialer that trusts the CAs in `authority`, falling back to the system's trust store if it is None.
@@ -69,7 +80,28 @@ impl Dialer {
         let builder = ClientConfig::builder_with_provider(provider());
         let builder = builder.with_protocol_versions(&[&rustls::version::TLS13]).expect("ring supports TLS 1.3");
         let config = builder.with_root_certificates(roots(authority)?).with_client_cert_resolver(identity);
-        Ok(Self { config: Arc::new(config), scheme: "https" })
+        Ok(Self::new(Arc::new(config), "https"))
+    }
+
+    /// Adds the checks that `secure_stream` runs after the handshake.
+    #[cfg(feature = "server")]
+    pub(super) fn with_checks(mut self, checks: Arc<PeerChecks>) -> Self {
+        Arc::make_mut(&mut self.config).alpn_protocols = checks.list_protocols();
+        Self { checks: Some(checks), ..self }
+    }
+
+    /// Performs the TLS handshake and, between replicas, the further checks. A plain dialer does neither.
+    #[cfg(feature = "server")]
+    pub async fn secure_stream(&self, stream: tokio::net::TcpStream, host: &str) -> std::io::Result<Stream> {
+        if self.scheme == "http" {
+            return Ok(Stream::new(stream));
+        }
+        let name = rustls::pki_types::ServerName::try_from(host.to_owned()).map_err(std::io::Error::other)?;
+        let stream = tokio_rustls::TlsConnector::from(self.config()).connect(name, stream).await?;
+        match &self.checks {
+            Some(checks) => checks.admit_peer(stream.into()).await,
+            None => Ok(Stream::new(stream)),
+        }
     }
 
     /// Returns `http` or `https`, for addresses stored without a scheme.
@@ -83,7 +115,8 @@ impl Dialer {
         if address.contains("://") { address.to_owned() } else { format!("{}://{address}", self.scheme) }
     }
 
-    /// Builds an HTTP/1.1 client. It uses no proxy, because a kitchen's machines connect to each other directly.
+    /// Builds an HTTP/1.1 client. It uses no proxy, because a kitchen's machines connect to each other directly. For the peer port, use
+    /// `PeerHttp`.
     #[cfg(feature = "server")]
     pub fn http(&self) -> reqwest::ClientBuilder {
         let builder = reqwest::Client::builder().tls_backend_preconfigured((*self.config).clone());

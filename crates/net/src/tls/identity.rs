@@ -17,7 +17,7 @@ use super::authority::Summary;
 use super::{Error, certificates, read};
 
 /// How often to check the certificate and key files for changes.
-const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+pub(super) const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A certificate with its private key.
 pub struct Identity {

@@ -4,16 +4,28 @@
 //! backend. The other (`peers-ca.pem`) signs only certificates for connections between replicas, so any certificate that it has signed
 //! identifies a replica. `brigade certs` creates all of them (`authority`). Renewed certificates are loaded without a restart
 //! (`identity`). After replacing a CA, restart the nodes one by one.
+//!
+//! After the handshake, replicas also check the revocation list and the cluster secret (`peer_checks`).
 
 #[cfg(feature = "server")]
 mod acceptor;
 #[cfg(feature = "server")]
 pub mod authority;
+#[cfg(feature = "server")]
+mod cluster_secret;
 mod dialer;
 #[cfg(feature = "server")]
 mod identity;
 #[cfg(feature = "server")]
 mod node;
+#[cfg(feature = "server")]
+mod peer_checks;
+#[cfg(feature = "server")]
+mod peer_http;
+#[cfg(feature = "server")]
+mod revocation;
+#[cfg(feature = "server")]
+mod stream;
 #[cfg(all(test, feature = "server"))]
 mod tests;
 
@@ -31,6 +43,8 @@ pub use dialer::Dialer;
 pub use identity::{Identity, follow};
 #[cfg(feature = "server")]
 pub use node::Node;
+#[cfg(feature = "server")]
+pub use {cluster_secret::ClusterSecret, peer_http::PeerHttp, revocation::Revocations, stream::Stream};
 
 /// File name of the CA certificate for the API and the broker. Each node's directory contains this file and those below.
 pub const CA: &str = "ca.pem";
@@ -44,6 +58,8 @@ pub const PEERS_CA: &str = "peers-ca.pem";
 pub const PEER: &str = "peer.pem";
 /// Private key for `peer.pem`.
 pub const PEER_KEY: &str = "peer.key";
+/// Revoked certificates of replicas. The file exists only after `brigade certs revoke`.
+pub const PEERS_CRL: &str = "peers-crl.pem";
 
 /// Reason why a certificate can't be used or created.
 #[derive(Debug, thiserror::Error)]
@@ -68,6 +84,9 @@ pub enum Error {
         /// Description of the error.
         why: String,
     },
+    /// The cluster secret could be guessed.
+    #[error("{} is too short: use at least 32 characters, such as the output of `openssl rand -hex 32`", path.display())]
+    WeakSecret { path: PathBuf },
     /// A certificate can't be created.
     #[error("a certificate can't be created: {0}")]
     Make(String),

@@ -73,7 +73,7 @@ fn refresh_loads_renewed_certificate_only_with_matching_key() {
 #[test]
 fn load_reports_which_file_is_missing_or_malformed() {
     let site = Site::new();
-    let missing = Node::load(site.dir.path()).unwrap_err().to_string();
+    let missing = Node::load(site.dir.path(), None).unwrap_err().to_string();
     assert!(missing.contains("node.pem") && missing.contains("brigade certs issue"), "{missing}");
     std::fs::write(site.path("node.pem"), "no certificate").unwrap();
     let form = Identity::load(&site.path("node.pem"), &site.path("ca.key")).unwrap_err().to_string();

@@ -1,0 +1,64 @@
+//! The cluster secret: a second credential for replicas, so that a stolen certificate gives no access to the log.
+//!
+//! The secret is never sent. Directly after the TLS handshake, each side sends an HMAC-SHA256 of its role and of the connection's channel
+//! binding (RFC 9266). A proof is therefore useless on any other connection, and can't be sent back to its author.
+
+use std::path::Path;
+use std::{fmt, io};
+
+use hmac::{Hmac, Mac};
+use sha2::Sha256;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsStream;
+
+use super::{Error, read};
+
+/// Minimum length of the secret. The thief of a certificate receives proofs, and can test guesses against them offline.
+const SECRET_BYTES_MIN: usize = 32;
+
+const BINDING_LABEL: &[u8] = b"EXPORTER-Channel-Binding";
+
+/// A secret that all replicas of a kitchen share.
+#[derive(Clone)]
+pub struct ClusterSecret {
+    key: Hmac<Sha256>,
+    /// Whether peers without this secret are accepted, while the secret is being introduced or replaced.
+    pub(super) is_optional: bool,
+}
+
+/// Omits the key, so that it never appears in logs.
+impl fmt::Debug for ClusterSecret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ClusterSecret")
+    }
+}
+
+impl ClusterSecret {
+    pub fn load(path: &Path, is_optional: bool) -> Result<Self, Error> {
+        let text = read(path)?;
+        if text.trim_ascii().len() < SECRET_BYTES_MIN {
+            return Err(Error::WeakSecret { path: path.to_owned() });
+        }
+        Ok(Self { key: Hmac::new_from_slice(text.trim_ascii()).expect("HMAC accepts keys of any length"), is_optional })
+    }
+
+    /// Sends this side's proof. Returns true if the peer's proof is correct.
+    pub(super) async fn exchange_proofs(&self, stream: &mut TlsStream<TcpStream>) -> io::Result<bool> {
+        let (binding, own_role, peer_role) = match &*stream {
+            TlsStream::Client(tls) => {
+                (tls.get_ref().1.export_keying_material([0; 32], BINDING_LABEL, None), "client", "server")
+            }
+            TlsStream::Server(tls) => {
+                (tls.get_ref().1.export_keying_material([0; 32], BINDING_LABEL, None), "server", "client")
+            }
+        };
+        let binding: [u8; 32] = binding.map_err(io::Error::other)?;
+        let prove = |role: &str| self.key.clone().chain_update(role).chain_update(binding);
+        stream.write_all(&prove(own_role).finalize().into_bytes()).await?;
+        stream.flush().await?;
+        let mut proof = [0; 32];
+        stream.read_exact(&mut proof).await?;
+        Ok(prove(peer_role).verify_slice(&proof).is_ok())
+    }
+}
