@@ -24,11 +24,12 @@ demo: build ## Run a kitchen on this machine: DEMO="--orders 5 --kill-leader-eve
 test: deps ## Run the tests that every change must pass
 	BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1 $(TEST)
 
-verify: deps ## Check formatting, lints, prose and the list of deliberate defects
+verify: deps ## Check formatting, lints, prose, advisories and the list of deliberate defects
 	$(CARGO) fmt --check
 	$(CARGO) clippy --workspace --all-targets -- --deny warnings
 	scripts/mutants --check
 	scripts/prose
+	scripts/advisories
 
 fix: ## Fix formatting and lints where possible
 	$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
