@@ -4,6 +4,15 @@
 #[path = "support/process.rs"]
 mod process;
 
+#[path = "input/connections.rs"]
+mod connections;
+#[path = "input/logs.rs"]
+mod logs;
+#[path = "input/rates.rs"]
+mod rates;
+#[path = "input/secrets.rs"]
+mod secrets;
+
 use brigade::kitchen::recipe::SPAN_MS_MAX;
 use std::time::{Duration, Instant};
 

@@ -18,6 +18,7 @@ mod origins;
 mod page;
 mod quotes;
 mod remake;
+mod shares;
 mod site;
 mod support;
 mod syslog;

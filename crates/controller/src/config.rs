@@ -27,7 +27,7 @@ use brigade_broker as broker;
 use brigade_kitchen::ceiling::BAKE_MS_MAX;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::{Millis, NodeId, Recipe, Rules, Settings};
-use brigade_net::tls::{Dialer, Identity};
+use brigade_net::tls::{self, ClusterSecret, Dialer, Identity};
 use brigade_protocol as protocol;
 use brigade_replica as raft;
 use brigade_web::telemetry;
@@ -194,6 +194,22 @@ impl Default for StorageConfig {
 pub struct TlsConfig {
     /// Directory with this node's certificates, as created by `brigade certs issue`.
     pub dir: PathBuf,
+    /// File with a secret that replicas must have in addition to their certificates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_secret_file: Option<PathBuf>,
+    /// Accepts replicas without the cluster secret, while it is being introduced or replaced.
+    #[serde(default)]
+    pub cluster_secret_optional: bool,
+}
+
+impl TlsConfig {
+    /// Loads the certificates, the revocation list and the cluster secret.
+    pub fn load(&self) -> Result<tls::Node, Error> {
+        let secret =
+            self.cluster_secret_file.as_ref().map(|path| ClusterSecret::load(path, self.cluster_secret_optional));
+        let secret = secret.transpose().map_err(|error| Error::Value(format!("tls.cluster_secret_file: {error}")))?;
+        tls::Node::load(&self.dir, secret).map_err(|error| Error::Value(format!("tls.dir: {error}")))
+    }
 }
 
 /// Menu for a new kitchen.
@@ -201,7 +217,7 @@ pub struct TlsConfig {
 #[serde(default, deny_unknown_fields)]
 pub struct MenuConfig {
     /// Speed-up factor for demos and tests. For example, 20 divides the recipes' task durations and food deadlines by
-    /// 20. Nothing else is scaled.
+    /// 20. It also raises the rate limits for devices.
     pub speed: u64,
     /// Recipes. If empty, the built-in menu is used.
     pub recipes: Vec<Recipe>,
@@ -319,6 +335,7 @@ impl Config {
             peer_dialer: Dialer::plain(),
             quorum_lease_ms: self.raft.election_min_ms,
             menu: menu.iter().map(|recipe| recipe.sped_up(self.menu.speed)).collect(),
+            speed: self.menu.speed,
             backend: self.backend.as_ref().map(BackendConfig::options),
             bake_ms_max: self.bake_ms_max,
             settings: Settings { election_max_ms: self.raft.election_max_ms, ..self.settings.clone() },

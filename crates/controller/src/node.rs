@@ -28,6 +28,7 @@ use crate::config::{BackendConfig, Config, Mode};
 use crate::http;
 use crate::leader::{self, HeartbeatRecorder};
 use brigade_broker::{Broker, Options as BrokerOptions};
+use brigade_net::files;
 use brigade_net::tls::{self, Acceptor, Dialer};
 use brigade_replica::{self as raft, RaftNode};
 use brigade_web::telemetry;
@@ -54,6 +55,7 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let recording = chronicle.map(|chronicle| services.spawn(chronicle.follow(status.subscribe())));
     services.spawn(serve_peers(peers, node.clone(), recorder.clone(), peers_acceptor, services.stop.clone()));
     if let Some(tls) = tls {
+        services.spawn(tls.revocations.follow(services.stop.clone()));
         services.spawn(tls::follow(vec![tls.public, tls.peer], services.stop.clone()));
     }
     node.bootstrap().await?;
@@ -115,17 +117,20 @@ struct Opened {
 
 async fn open(config: &Config) -> Result<Opened> {
     let (peer_address, api_address) = config.listen_addresses()?;
-    let tls = config.tls.as_ref().map(|tls| tls::Node::load(&tls.dir)).transpose()?;
+    let tls = config.tls.as_ref().map(|tls| tls.load()).transpose()?;
     let broker = config.broker_options(tls.as_ref().map(|tls| tls.public.clone()));
     let broker = broker.map(|options| start_broker(options, "embedded_broker")).transpose()?;
-    let peers = bind(peer_address, "other replicas", "peer or listen_peer").await?;
-    let api = bind(api_address, "clients", "api or listen_api").await?;
+    let peers = bind(peer_address, "other replicas", "peer or listen_peer")?;
+    let api = bind(api_address, "clients", "api or listen_api")?;
     let chronicle = config.history.as_deref().map(|path| Chronicle::open(path, config.node)).transpose();
     let chronicle = chronicle.context("the file in the setting `history` can't be written")?;
     let observer = chronicle.clone().map(|chronicle| Arc::new(chronicle) as Arc<dyn raft::Observer>);
     let (dialer, _) = dialers(tls.as_ref());
     let node = RaftNode::start(raft::Options { observer, dialer, ..config.raft_options() }).await;
     let node = node.with_context(|| format!("data_dir {}", config.data_dir.display()))?;
+    if files::is_public(&config.data_dir) {
+        warn!("UNSAFE: other users of this machine can read data_dir. Run `chmod 700 {}`", config.data_dir.display());
+    }
     Ok(Opened { tls, broker, peers, api, chronicle, node })
 }
 
@@ -177,7 +182,7 @@ struct Stopped(Arc<str>);
 pub fn claim(data_dir: &Path) -> Result<File> {
     let unusable =
         || format!("data_dir {} can't be used: choose another, or give this user access to it", data_dir.display());
-    std::fs::create_dir_all(data_dir).with_context(unusable)?;
+    files::create_private_directory(data_dir).with_context(unusable)?;
     let own = File::open(data_dir).with_context(unusable)?;
     if let Err(TryLockError::WouldBlock) = own.try_lock() {
         bail!(
@@ -197,8 +202,8 @@ pub fn start_broker(options: BrokerOptions, key: &str) -> Result<Broker> {
     Ok(Broker::start(options)?)
 }
 
-async fn bind(address: SocketAddr, clients: &str, key: &str) -> Result<TcpListener> {
-    TcpListener::bind(address).await.map_err(|error| unbound(address, clients, key, &error))
+fn bind(address: SocketAddr, clients: &str, key: &str) -> Result<TcpListener> {
+    brigade_net::listener::bind(address).map_err(|error| unbound(address, clients, key, &error))
 }
 
 fn unbound(address: SocketAddr, clients: &str, key: &str, error: &std::io::Error) -> anyhow::Error {

@@ -84,6 +84,8 @@ fn problems(shape: &Shape) -> Vec<Kind> {
         kinds.extend([Kind::NoQuorum, Kind::Stopping]);
     }
     if shape.is_read {
+        // Without tokens, reads are subject to the host name check.
+        kinds.push(Kind::ForeignOrigin);
         // Streams and polls have their own timeouts.
         kinds.extend((shape.path != super::events::PATH).then_some(Kind::TimeLimit));
     } else {
@@ -117,21 +119,22 @@ fn parameters(shape: &Shape) -> Vec<Value> {
 fn headers() -> Vec<Header> {
     let header = |what: &str, schema: Value| json!({ "description": what, "schema": schema });
     let always = |what: &str, schema: Value| json!({ "description": what, "required": true, "schema": schema });
+    let authorized = |what: &str, schema: Value| header(&format!("{what} Sent only to authorized callers."), schema);
     let number = json!({ "type": "string", "pattern": "^[0-9]+$" });
     vec![
         (
             "brigade-index",
             |_, _| true,
-            always(
+            authorized(
                 "Log index of the state in this response. Pass it to `/v1/events` as `after` to get all later events.",
                 number.clone(),
             ),
         ),
-        ("brigade-node", |_, _| true, always("Node ID of the replica that served the request.", number)),
+        ("brigade-node", |_, _| true, authorized("Node ID of the replica that served the request.", number)),
         (
             "brigade-leader",
             |_, _| true,
-            always("Node ID of the leader, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
+            authorized("Node ID of the leader, or `none`.", json!({ "type": "string", "pattern": "^([0-9]+|none)$" })),
         ),
         (
             "brigade-staleness-ms",

@@ -133,8 +133,12 @@ pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
         .for_each(|(_, v)| v.set_sensitive(true));
     match admit(api, &request) {
         Ok(caller) => {
-            request.extensions_mut().insert(caller);
-            forward::to_leader(api, request, next).await
+            super::shares::assign_connection(&request, &caller);
+            request.extensions_mut().insert(caller.clone());
+            let mut response = forward::to_leader(api, request, next).await;
+            // `edge` describes the cluster only to known callers.
+            response.extensions_mut().insert(caller);
+            response
         }
         Err(problem) => refuse(problem),
     }
