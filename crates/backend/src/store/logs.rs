@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
+use sqlx::{AnyConnection, AssertSqlSafe};
 
 use brigade_protocol::Id;
 use brigade_protocol::exchange::LogLine;
@@ -129,7 +129,7 @@ pub async fn add_logs(
         let values: Vec<String> = (0..chunk.len()).map(one).collect();
         let columns = "kitchen, position, wall, received_wall, event, order_id, device, line";
         let sql = format!("INSERT INTO logs ({columns}) VALUES {}", values.join(", "));
-        let mut query = sqlx::query(&sql);
+        let mut query = sqlx::query(AssertSqlSafe(sql));
         for line in chunk {
             let (order, device) = (line.order.as_deref().unwrap_or(""), line.device.as_deref().unwrap_or(""));
             query = query.bind(kitchen.as_str()).bind(int(line.index)).bind(int(line.wall)).bind(int(wall));

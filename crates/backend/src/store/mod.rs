@@ -17,7 +17,7 @@ mod writer;
 use futures::future::BoxFuture;
 use sqlx::any::{AnyPoolOptions, AnyRow};
 use sqlx::migrate::{Migration, MigrationType, Migrator};
-use sqlx::{AnyConnection, AnyPool, Executor, Row};
+use sqlx::{AnyConnection, AnyPool, AssertSqlSafe, Executor, Row, SqlSafeStr};
 
 use super::options::Options;
 
@@ -126,11 +126,10 @@ fn with_mode(url: &str) -> String {
 async fn migrate(pool: &AnyPool, serial: &str) -> Result<(), Error> {
     let one = |(i, (name, sql)): (usize, &(&'static str, &str))| {
         let sql = sql.replace("{serial}", serial);
-        Migration::new(i as i64 + 1, (*name).into(), MigrationType::Simple, sql.into(), false)
+        Migration::new(i as i64 + 1, (*name).into(), MigrationType::Simple, AssertSqlSafe(sql).into_sql_str(), false)
     };
     let migrations: Vec<Migration> = MIGRATIONS.iter().enumerate().map(one).collect();
-    let migrator = Migrator { migrations: migrations.into(), ..Migrator::DEFAULT };
-    migrator.run(pool).await.map_err(Error::Migrate)
+    Migrator::with_migrations(migrations).run(pool).await.map_err(Error::Migrate)
 }
 
 /// Reads a non-negative integer.

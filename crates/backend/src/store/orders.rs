@@ -1,7 +1,7 @@
 //! Reads and writes orders. `order.rs` decides each change; this module writes it by compare-and-set.
 
-use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
+use sqlx::{AnyConnection, AssertSqlSafe};
 
 use crate::explain::Explanation;
 use crate::new_order::NewOrder as Body;
@@ -149,7 +149,8 @@ impl Store {
         // Every variant of the statement uses all parameters, so the bindings are always the same.
         sql += " AND ($1 = '' OR kitchen = $1) AND ($2 = '' OR placed_wall < $3 OR (placed_wall = $3 AND id < $2))";
         sql += " ORDER BY placed_wall DESC, id DESC LIMIT $4";
-        let query = sqlx::query(&sql).bind(kitchen).bind(&before).bind(int(wall)).bind(i64::from(filter.limit));
+        let query =
+            sqlx::query(AssertSqlSafe(sql)).bind(kitchen).bind(&before).bind(int(wall)).bind(i64::from(filter.limit));
         query.fetch_all(&self.read).await?.iter().map(order_of).collect()
     }
 }
