@@ -3,12 +3,14 @@
 //!
 //! This crate does not depend on the kitchen or the main backend. The controller's `http` module and the backend use it.
 
+pub mod access;
 mod describe;
 pub mod extract;
 mod problem;
 mod serve;
 mod stream;
 pub mod telemetry;
+pub mod timestamp;
 mod wall;
 
 pub use describe::{Conventions, Header, Shape, complete, stream_message};

@@ -16,9 +16,9 @@ use super::Api;
 use super::answer::Answer;
 use super::extract::{Consistency, Query};
 use super::problems::{Kind, Problem};
-use super::timestamp::{Moment, parse_timestamp};
 use super::views::audit::{AuditPage, AuditView};
 use super::views::words::AuditOutcomeWord;
+use brigade_web::timestamp::{Moment, parse_timestamp};
 
 /// Maximum number of records per page.
 const PAGE_MAX: usize = 500;

@@ -37,7 +37,6 @@ mod quotes;
 mod recent;
 mod recipes;
 mod requester;
-mod timestamp;
 mod tokens;
 pub mod views;
 
@@ -102,7 +101,7 @@ struct Inner {
     /// HTTP client for requests to the leader.
     client: reqwest::Client,
     /// Rate limits for callers.
-    limits: access::Limits,
+    gate: access::Gate,
     /// Token uses that this replica has already recorded.
     recorded_uses: access::RecordedUses,
     /// Permits for request bodies above 64 KiB.
@@ -128,7 +127,8 @@ impl Api {
     pub fn router(sources: Sources) -> Router {
         let (router, _) = routes().split_for_parts();
         let client = forward::client(&sources.dialer);
-        let (limits, recorded_uses) = (access::Limits::new(&sources.access), access::RecordedUses::default());
+        let gate = access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min);
+        let recorded_uses = access::RecordedUses::default();
         let streams = Arc::new(Semaphore::new(STREAMS_MAX));
         let backups = Arc::new(Semaphore::new(backup::BACKUPS_MAX));
         let large_bodies = Arc::new(Semaphore::new(forward::LARGE_BODIES_MAX));
@@ -136,7 +136,7 @@ impl Api {
             sources,
             description: OnceLock::new(),
             client,
-            limits,
+            gate,
             recorded_uses,
             large_bodies,
             backups,

@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::{Command, Millis, NewToken, Reply, Role, TokenId};
 use brigade_net::clock::wall_ms;
+use brigade_web::access::token::{check_life, check_name};
 
 use super::Api;
 use super::access::{self, Caller, Mode};
@@ -97,6 +98,7 @@ pub async fn add(
 ) -> Result<Response, Problem> {
     let id: TokenId = key_of(&headers, "token")?;
     let Json(NewTokenBody { name, role, life_ms }) = body?;
+    check_name(&name).and(check_life(life_ms)).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let token = access::draw();
     let new = NewToken { id: id.clone(), name, role, hash: access::hash(&token), life_ms };
     let asked = requester.context_from_headers()?;

@@ -5,7 +5,6 @@
 //! hashes of tokens are stored, and they are compared in constant time. Tokens are never logged.
 
 mod first;
-mod limit;
 mod options;
 mod routes;
 mod token;
@@ -21,6 +20,8 @@ use axum::response::{IntoResponse, Response};
 
 use brigade_kitchen::{Role, TokenHash, TokenId};
 use brigade_net::clock::{boottime_ms, wall_ms};
+use brigade_web::access::token::format_actor;
+use brigade_web::access::{Credential, Denial};
 use brigade_web::{Peer, bearer};
 
 use super::Api;
@@ -28,9 +29,9 @@ use super::forward;
 use super::page;
 use super::problems::{Kind, Problem};
 
+pub use brigade_web::access::{Bucket, FAILURES_PER_MIN, Gate, Limiter, REQUESTS_PER_S};
 pub use first::ensure_admin_token;
-pub use limit::{Bucket, Limiter};
-pub use options::{FAILURES_PER_MIN, Mode, Options, REQUESTS_PER_S};
+pub use options::{Mode, Options};
 pub use routes::{OPEN, RULES, Rule, Who, who};
 pub use token::{draw, hash};
 pub use uses::RecordedUses;
@@ -89,8 +90,7 @@ impl Caller {
     pub fn actor(&self, claimed: Option<&str>) -> String {
         let claimed = claimed.map(str::trim).filter(|claimed| !claimed.is_empty());
         match (self.name(), claimed) {
-            (Some(name), Some(claimed)) if claimed != name => format!("{name}: {claimed}"),
-            (Some(name), _) => name.to_owned(),
+            (Some(name), claimed) => format_actor(name, claimed),
             (None, Some(claimed)) => claimed.to_owned(),
             (None, None) => "api".to_owned(),
         }
@@ -141,8 +141,7 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     if path.is_some_and(|path| page::is_file(path) || who(request.method(), path) == Who::Anyone) {
         return Ok(Caller::Unknown);
     }
-    let caller = api.identify(request.headers()).ok_or_else(|| api.unknown(peer(request)))?;
-    api.limit(&caller)?;
+    let caller = api.0.gate.admit(api.identify(request.headers()), peer(request), boottime_ms(), wall_ms())?;
     api.note_use(&caller, request.headers());
     // Unknown paths need no role check, because they only return an error.
     let allowed = path.is_none_or(|path| caller.role().is_some_and(|role| who(request.method(), path).has(role)));
@@ -167,14 +166,14 @@ fn forbidden(request: &Request, caller: &Caller) -> Problem {
 }
 
 impl Api {
-    /// Returns the caller if the request has a valid token.
+    /// Returns the caller if the request has a known token. The token may have expired.
     fn identify(&self, headers: &HeaderMap) -> Option<Caller> {
         let hash = token::hash(bearer(headers)?);
         let options = &self.sources().access;
         if options.admin.as_ref().is_some_and(|admin| token::is_same(admin, &hash)) {
             return Some(Caller::Configured);
         }
-        self.holder_of(&hash).filter(|caller| is_unexpired(caller, wall_ms()))
+        self.holder_of(&hash)
     }
 
     /// Finds the owner of a token. Always compares all tokens, so that the response time does not reveal which token matches.
@@ -201,58 +200,36 @@ impl Api {
         match caller {
             Caller::Unrestricted | Caller::Unknown | Caller::Configured => true,
             Caller::Holder { token, .. } => {
-                self.node().with_kitchen(|kitchen| kitchen.token(token).is_some()) && is_unexpired(caller, wall_ms())
+                self.node().with_kitchen(|kitchen| kitchen.token(token).is_some()) && caller.is_unexpired(wall_ms())
             }
         }
     }
+}
 
-    fn unknown(&self, peer: Option<IpAddr>) -> Problem {
-        let limiter = &self.0.limits.failures;
-        if let Err(wait_s) = limiter.take(limit::key_of(peer), boottime_ms()) {
-            let detail = "too many requests without a valid token came from this address: wait, then send a valid one";
-            return Problem::new(Kind::TooManyRequests, detail).retry_after(wait_s);
+impl Credential for Caller {
+    fn id(&self) -> Option<&str> {
+        match self {
+            Self::Holder { token, .. } => Some(token.as_str()),
+            Self::Unrestricted | Self::Unknown | Self::Configured => None,
         }
-        let detail = "send a valid token in the header authorization: Bearer TOKEN. An admin can add one";
-        Problem::new(Kind::Unauthenticated, detail)
     }
 
-    fn limit(&self, caller: &Caller) -> Result<(), Problem> {
-        let key = match caller {
-            Caller::Holder { token, .. } => token.to_string(),
-            // Callers with the configured admin token share one limit. Token IDs contain no spaces, so no other token has this key.
-            Caller::Unrestricted | Caller::Unknown | Caller::Configured => "the configured".to_owned(),
-        };
-        self.0.limits.requests.take(key, boottime_ms()).map_err(|wait_s| {
-            let detail = "too many requests with this token: send fewer, or give each user a separate token";
-            Problem::new(Kind::TooManyRequests, detail).retry_after(wait_s)
-        })
+    fn ends_wall(&self) -> Option<u64> {
+        match self {
+            Self::Holder { ends_wall, .. } => *ends_wall,
+            Self::Unrestricted | Self::Unknown | Self::Configured => None,
+        }
     }
 }
 
-fn is_unexpired(caller: &Caller, wall_ms: u64) -> bool {
-    match caller {
-        Caller::Holder { ends_wall, .. } => ends_wall.is_none_or(|ends| wall_ms < ends),
-        Caller::Unrestricted | Caller::Unknown | Caller::Configured => true,
-    }
-}
-
-/// Rate limits for callers.
-pub struct Limits {
-    /// Request rate limit per token.
-    requests: Limiter<String>,
-    /// Limit on failed authentications per client address.
-    failures: Limiter<limit::Address>,
-}
-
-impl Limits {
-    /// Creates the limits from the configuration.
-    pub fn new(options: &Options) -> Self {
-        // Allows bursts of two seconds' worth of requests, for example when a page loads or a backend catches up.
-        let requests =
-            Bucket { per_s_milli: options.requests_per_s.saturating_mul(1_000), burst: 2 * options.requests_per_s };
-        let failures =
-            Bucket { per_s_milli: (options.failures_per_min * 1_000).div_ceil(60), burst: options.failures_per_min };
-        Self { requests: Limiter::new(requests), failures: Limiter::new(failures) }
+impl From<Denial> for Problem {
+    fn from(denial: Denial) -> Self {
+        match denial {
+            Denial::Unauthenticated => Self::new(Kind::Unauthenticated, denial),
+            Denial::TooManyFailures { wait_s } | Denial::TooManyRequests { wait_s } => {
+                Self::new(Kind::TooManyRequests, denial).retry_after(wait_s)
+            }
+        }
     }
 }
 
@@ -294,7 +271,7 @@ mod tests {
 
     #[test]
     fn token_is_valid_until_it_expires() {
-        assert!(is_unexpired(&holder("a", None), u64::MAX));
-        assert!(is_unexpired(&holder("a", Some(100)), 99) && !is_unexpired(&holder("a", Some(100)), 100));
+        assert!(holder("a", None).is_unexpired(u64::MAX));
+        assert!(holder("a", Some(100)).is_unexpired(99) && !holder("a", Some(100)).is_unexpired(100));
     }
 }

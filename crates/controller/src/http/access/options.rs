@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use brigade_kitchen::TokenHash;
+use brigade_web::access::{FAILURES_PER_MIN, REQUESTS_PER_S};
 
 /// Whether the API requires tokens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,11 +32,6 @@ pub struct Options {
     /// Maximum failed authentications per minute from one client address. Beyond this limit, the status is 429 instead of 401.
     pub failures_per_min: u64,
 }
-
-/// Default request limit for each token. A wall screen makes about 100 requests per second, and twenty screens may share a token.
-pub const REQUESTS_PER_S: u64 = 2_000;
-/// Default limit on failed authentications per client address. This leaves room for typos, and for programs that keep using an old token.
-pub const FAILURES_PER_MIN: u64 = 60;
 
 impl Options {
     /// Returns options that give every caller full access.

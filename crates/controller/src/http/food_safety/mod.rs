@@ -19,7 +19,7 @@ use super::Api;
 use super::answer::INDEX_HEADER;
 use super::extract::{Consistency, Query};
 use super::problems::{Kind, Problem};
-use super::timestamp::{Moment, parse_timestamp};
+use brigade_web::timestamp::{Moment, parse_timestamp};
 use reader::{Reader, Record};
 
 /// Maximum number of records per page.

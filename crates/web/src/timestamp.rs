@@ -2,9 +2,7 @@
 
 use utoipa::ToSchema;
 
-use brigade_web::parse_rfc3339;
-
-use super::problems::{Kind, Problem};
+use crate::{Fault, parse_rfc3339};
 
 /// A date or a time in UTC, 1970 or later. 29 February is also accepted, although the pattern does not match it.
 #[derive(ToSchema)]
@@ -16,8 +14,8 @@ use super::problems::{Kind, Problem};
 pub struct Moment(String);
 
 /// Parses a query parameter into milliseconds since 1970. `name` is the name of the parameter, for the error message.
-pub fn parse_timestamp(name: &str, text: Option<&str>) -> Result<Option<u64>, Problem> {
+pub fn parse_timestamp(name: &str, text: Option<&str>) -> Result<Option<u64>, Fault> {
     let Some(text) = text else { return Ok(None) };
     let detail = || format!("{name} must be a date (2026-07-28) or a time in UTC (2026-07-28T12:34:56Z)");
-    parse_rfc3339(text).map(Some).ok_or_else(|| Problem::new(Kind::BadQuery, detail()))
+    parse_rfc3339(text).map(Some).ok_or_else(|| Fault::BadQuery(detail()))
 }

@@ -56,6 +56,14 @@ impl<K: Ord> Limiter<K> {
         }
     }
 
+    /// Like `take`, but charges nothing.
+    pub fn check(&self, key: K, now_ms: u64) -> Result<(), u32> {
+        let mut levels = self.levels();
+        let key = self.place(&mut levels, key, now_ms);
+        let milli = levels.get(&key).map_or(self.full_milli(), |level| self.filled_milli(level, now_ms));
+        if milli >= 1_000 { Ok(()) } else { Err(self.wait_s(1_000 - milli)) }
+    }
+
     fn full_milli(&self) -> u64 {
         self.bucket.burst.saturating_mul(1_000)
     }
