@@ -8,6 +8,9 @@ use figment::error::Kind;
 
 use brigade_kitchen::NodeId;
 
+/// Tables that contain a secret. By mistake, a file may have the secret in place of the table.
+const TABLES_WITH_SECRETS: [&str; 3] = ["access", "backend", "broker_user"];
+
 /// A configuration error.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -73,6 +76,9 @@ pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
     let line = before.matches('\n').count() + 1;
     let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
     let why = error.message().lines().collect::<Vec<_>>().join(" ");
+    // The parser quotes a number that is out of range. The number may be a secret that lacks its quotes.
+    let why =
+        if why.contains("integer `") { "the number is too large: put text in double quotes".to_owned() } else { why };
     Error::Syntax { path: path.to_owned(), line, column, why }
 }
 
@@ -96,8 +102,11 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
         }
         // The value may be a secret, so the error must not show it. An environment variable that consists of digits is
         // parsed as a number.
-        Kind::InvalidType(..) if keys.last().is_some_and(|key| key == "password") => {
+        Kind::InvalidType(..) if keys.last().is_some_and(|key| is_secret(key)) => {
             format!("{:?} is not a string: put it in double quotes", keys.join("."))
+        }
+        Kind::InvalidType(..) if matches!(keys.as_slice(), [key] if TABLES_WITH_SECRETS.contains(&key.as_str())) => {
+            format!("{:?} is not a table: docs/reference/configuration.md lists its keys", keys.join("."))
         }
         Kind::InvalidType(found, expected) | Kind::InvalidValue(found, expected) => {
             format!("{:?} is {found}: use {expected}", keys.join("."))
@@ -112,6 +121,10 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
         _ => path.display().to_string(),
     };
     Error::Form { place, why }
+}
+
+fn is_secret(key: &str) -> bool {
+    ["password", "token", "secret", "key", "database"].iter().any(|word| key.trim_end_matches("_file").ends_with(word))
 }
 
 /// Returns the name of a key's environment variable, for error messages.
