@@ -2,6 +2,8 @@
 //!
 //! `UPDATE_GOLDEN=1 cargo test --test cli` updates the golden files.
 
+#[path = "cli/backend.rs"]
+mod backend;
 #[path = "support/process.rs"]
 mod process;
 
@@ -11,11 +13,13 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 76] = [
+const COMMANDS: [&str; 78] = [
     "",
     "controller",
     "backend",
     "backend token",
+    "backend tokens",
+    "backend revoke",
     "backend register",
     "device",
     "human",

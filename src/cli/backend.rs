@@ -1,4 +1,4 @@
-//! `brigade backend`: runs one instance of the main backend until SIGTERM. Subcommands create tokens and register kitchens in its database.
+//! `brigade backend`: runs one instance of the main backend until SIGTERM. Subcommands manage tokens and register kitchens in its database.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -10,16 +10,17 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use crate::backend::store::{Holder, Mode, Registration, Role};
-use crate::backend::{Backend, Options};
+use super::ctl::tokens;
+use crate::backend::api::Tokens;
+use crate::backend::store::{AuditEntry, Holder, Mode, Registration, Role};
+use crate::backend::{Backend, NewToken, Options, check_new_id, contains_password};
 use crate::tls::{self, Acceptor, Dialer, Identity};
+use crate::web::access::token::LENGTH_MIN as TOKEN_LENGTH_MIN;
 use crate::web::{Limits, serve_with};
 use crate::{protocol, shutdown, telemetry};
 
 /// Exit code for an invalid configuration.
 const INVALID_CONFIGURATION: u8 = 2;
-/// Minimum length of an externally generated token: 128 bits as hexadecimal digits.
-const TOKEN_LENGTH_MIN: usize = 32;
 /// Maximum number of connections. Each kitchen holds one open, as does each client following an order.
 const CONNECTIONS_MAX: usize = 20_000;
 
@@ -30,7 +31,7 @@ pub struct Args {
     /// Configuration file (TOML); see docs/orders/backend.md
     #[arg(long, value_name = "FILE", global = true)]
     config: Option<PathBuf>,
-    /// Database URL: sqlite://file or postgres://user:password@host/name [default: sqlite://brigade.db]
+    /// Database URL, without a password: sqlite://file or postgres://user@host/name [default: sqlite://brigade.db]
     #[arg(long, value_name = "URL", global = true)]
     database: Option<String>,
     /// Address to listen on [default: 127.0.0.1:8080]
@@ -49,9 +50,19 @@ enum Command {
         /// Role to grant to the token
         #[arg(long, value_enum)]
         role: TokenRole,
-        /// Name of the token's owner
+        /// Name of the token's owner; clients with the same name share orders
         #[arg(long)]
         name: String,
+        /// Token lifetime, such as 90d, 12h or 30m [default: no expiry]
+        #[arg(long, value_name = "DURATION", value_parser = tokens::parse_life_ms)]
+        expires_in: Option<u64>,
+    },
+    /// List tokens with owner, role and last use, but without the secrets
+    Tokens,
+    /// Revoke a token with immediate effect
+    Revoke {
+        /// Token ID, as shown by `tokens`
+        id: protocol::Id,
     },
     /// Register a kitchen or renew its token, and print the token
     ///
@@ -69,7 +80,7 @@ enum Command {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum TokenRole {
-    /// Can place and follow orders
+    /// Can place orders, and follow and cancel its own
     Client,
     /// Can use every endpoint except the one reserved for kitchens
     Operator,
@@ -86,7 +97,9 @@ pub async fn run(args: Args) -> ExitCode {
     };
     let result = match args.command {
         None => serve_until_stopped(options).await,
-        Some(Command::Token { role, name }) => print_token(options, role, name).await,
+        Some(Command::Token { role, name, expires_in }) => print_token(options, role, name, expires_in).await,
+        Some(Command::Tokens) => list_tokens(options).await,
+        Some(Command::Revoke { id }) => revoke_token(options, id).await,
         Some(Command::Register { kitchen, token_file }) => register(options, kitchen, token_file.as_deref()).await,
     };
     super::exit_code(result)
@@ -94,6 +107,10 @@ pub async fn run(args: Args) -> ExitCode {
 
 impl Args {
     fn options(&self) -> Result<Options> {
+        anyhow::ensure!(
+            !self.database.as_deref().is_some_and(contains_password),
+            "--database contains a password, which other users can see: put the URL in BRIGADE_BACKEND_DATABASE or the configuration file"
+        );
         let mut options = super::backend_file::read(self.config.as_deref())?;
         options.listen = self.listen.unwrap_or(options.listen);
         options.database = self.database.clone().unwrap_or(options.database);
@@ -115,6 +132,9 @@ pub fn raise_open_files() {
 async fn serve_until_stopped(options: Options) -> Result<()> {
     raise_open_files();
     telemetry::start(&options.log);
+    if options.has_weak_token() {
+        tracing::warn!("operator_token could be guessed: use at least {TOKEN_LENGTH_MIN} random characters");
+    }
     let _recorder = telemetry::record();
     let stop = shutdown::on_signals()?;
     // Bind the port before opening the database, so that a second instance fails with a port conflict rather than a database lock error.
@@ -145,26 +165,46 @@ async fn open(options: Options) -> Result<Backend> {
     Ok(Backend::open(options, CancellationToken::new()).await?)
 }
 
-async fn print_token(options: Options, role: TokenRole, name: String) -> Result<()> {
+async fn print_token(options: Options, role: TokenRole, name: String, life_ms: Option<u64>) -> Result<()> {
     let role = match role {
         TokenRole::Client => Role::Client,
         TokenRole::Operator => Role::Operator,
     };
-    println!("{}", open(options).await?.issue_token(Holder { role, name }).await?);
+    let new = NewToken::new(Holder { role, name }, life_ms);
+    let entry = AuditEntry::of_command("add_token", format!("tokens/{}", new.id));
+    let (_, secret) = open(options).await?.issue_token(new, entry).await?;
+    println!("{}", secret.context("the random token ID is in use: try again")?);
+    Ok(())
+}
+
+async fn list_tokens(options: Options) -> Result<()> {
+    let rows = open(options).await?.store().tokens().await?;
+    print!("{}", tokens::list(&serde_json::to_value(Tokens::of(rows))?));
+    Ok(())
+}
+
+async fn revoke_token(options: Options, id: protocol::Id) -> Result<()> {
+    let entry = AuditEntry::of_command("revoke_token", format!("tokens/{id}"));
+    let row = open(options).await?.revoke_token(&id, entry).await?;
+    println!("Revoked token {id}, owned by {}", row.holder);
     Ok(())
 }
 
 async fn register(options: Options, kitchen: protocol::Id, token_file: Option<&Path>) -> Result<()> {
     let token = token_file.map(read_token).transpose()?;
     let backend = open(options).await?;
+    let entry = AuditEntry::of_command("register_kitchen", format!("kitchens/{kitchen}"));
     if backend.store().kitchen(&kitchen).await?.is_none() {
+        check_new_id(&kitchen)?;
         let (name, urls, api_token) = (kitchen.to_string(), Vec::new(), String::new());
         let id = kitchen.clone();
-        backend.register(Registration { id, name, place: None, mode: Mode::Pull, urls, api_token }).await?;
+        backend
+            .register(Registration { id, name, place: None, mode: Mode::Pull, urls, api_token }, entry.clone())
+            .await?;
     }
     match token {
-        Some(token) => backend.set_token(&kitchen, token).await?,
-        None => println!("{}", backend.renew_token(&kitchen).await?),
+        Some(token) => backend.set_token(&kitchen, &token, entry).await?,
+        None => println!("{}", backend.renew_token(&kitchen, entry).await?),
     }
     Ok(())
 }

@@ -88,6 +88,8 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     word = type_of(response)
     if name == "follow_events" and b"limit is only allowed for polls" in response.content:
         return
+    if any(rule in response.content for rule in (b"are not valid IDs", b"contains a control character")):
+        return
     assert word not in FORM, f"{word}: {response.content[:300]}"
     is_rule = name in RULES or FRACTION in response.content.decode()
     assert word != "invalid" or is_rule, f"invalid: {response.content[:300]}"

@@ -148,8 +148,9 @@ def members(program, schemathesis, seconds, seed):
 def backend(program, schemathesis, seconds, seed):
     url = f"http://127.0.0.1:{free_port()}"
     with tempfile.TemporaryDirectory() as folder:
+        limits = {key.replace("ACCESS__", "BACKEND_"): value for key, value in PATIENT.items()}
         command = [program, "backend", "--listen", url.removeprefix("http://"), "--database", f"sqlite://{folder}/brigade.db"]
-        with process(command, {"BRIGADE_BACKEND_OPERATOR_TOKEN": TOKEN}):
+        with process(command, {"BRIGADE_BACKEND_OPERATOR_TOKEN": TOKEN, **limits}):
             wait_for("the backend", lambda: subprocess.run(["curl", "-sf", f"{url}/readyz"], capture_output=True, check=False).returncode == 0)
             register(url)
             return run(schemathesis, url, TOKEN, seconds, seed)

@@ -8,11 +8,14 @@ use std::collections::BTreeSet;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{ExchangeRequest, Held, News, Outcome, Progress};
 
+use super::input::make_printable;
 use super::order::{Input, Verdict, Why};
 use super::store::{self, Change, Connection, Error, KitchenRow};
 
 /// Maximum number of attempts to apply an outcome when writes to the order conflict.
 const TRIES_MAX: usize = 16;
+/// Maximum length of a kitchen's reason, in characters. The reason stays with the order if it moves to another kitchen.
+const REASON_MAX: usize = 1_000;
 
 /// Result of storing a request.
 #[derive(Debug)]
@@ -109,6 +112,7 @@ async fn record_news(
     let kitchen = absorbed.row.registration.id.clone();
     match news {
         News::Order { order, assignment, status, reason } => {
+            let reason = reason.as_deref().map(|reason| make_printable(reason, REASON_MAX));
             let heard = (order, *assignment, *status, reason.as_deref());
             record_progress(connection, absorbed, &kitchen, heard, wall).await
         }

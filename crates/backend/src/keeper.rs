@@ -118,7 +118,7 @@ impl Backend {
         let Ok(choice) = self.choose(&row.body, self.promise_ms(row), Some(from), false) else { return Ok(()) };
         let to = choice.kitchen.clone();
         let what = format!("moved from {from}: its lease expired");
-        let note = Note { what, reason: None, why: Some(choice.why) };
+        let note = Note { what, why: Some(choice.why), ..Note::default() };
         let input = Input::Move { from: from.clone(), to: to.clone() };
         let moved = self.change(&row.id, Some((from.clone(), beat)), input, note).await?;
         if matches!(moved, Some((_, Verdict::Change(_)))) {
@@ -135,7 +135,7 @@ impl Backend {
             let returned_by = row.returned_by.as_ref().filter(|_| is_fresh);
             let Ok(choice) = self.choose(&row.body, self.promise_ms(&row), returned_by, false) else { continue };
             let what = format!("assigned to {}", choice.kitchen);
-            let note = Note { what, reason: None, why: Some(choice.why) };
+            let note = Note { what, why: Some(choice.why), ..Note::default() };
             self.change(&row.id, None, Input::Assign(choice.kitchen), note).await?;
         }
         Ok(())
@@ -158,7 +158,7 @@ impl Backend {
             for row in self.store().orders_of(&kitchen).await? {
                 if matches!(row.standing.state, State::Starting | State::InProgress) {
                     let reason = format!("kitchen {kitchen} has been unreachable for {} min", after_ms / 60_000);
-                    self.fail(&row.id, &reason).await?;
+                    self.fail(&row.id, &reason, None).await?;
                 }
             }
         }
@@ -204,6 +204,8 @@ impl Backend {
             match kitchen.as_str() {
                 // The configuration has changed, or an order is waiting. The keeper's next round handles both.
                 "*" | "" => self.0.keeper.notify_one(),
+                // Each waiting request checks its own token when it wakes.
+                store::REVOCATION => self.signals().signal_all(),
                 kitchen => self.signals().signal_kitchen(kitchen),
             }
             if !order.is_empty() {

@@ -7,16 +7,19 @@
 //! - `exchange` talks to kitchens, and `poll` calls those that can't call the backend.
 //! - `keeper` does the periodic work.
 //! - `api` serves clients and operators.
+//! - `access` identifies callers, and `tokens` issues and revokes their tokens.
 //! - `store` accesses the database.
 //!
 //! The backend talks to kitchens only through `protocol::exchange` and knows nothing about their internals.
 
 mod absorb;
+mod access;
 pub mod api;
 pub mod configuration;
 mod directory;
 mod exchange;
 pub mod explain;
+mod input;
 mod keeper;
 pub mod new_order;
 mod options;
@@ -24,8 +27,10 @@ pub mod order;
 mod placing;
 mod poll;
 pub mod routing;
+mod shares;
 mod signals;
 pub mod store;
+mod tokens;
 pub mod watch;
 
 use std::collections::HashMap;
@@ -41,12 +46,14 @@ use brigade_protocol::Id;
 use directory::{Directory, Now};
 use exchange::SentInstructions;
 use signals::ChangeSignals;
-use store::{Holder, Registration, Role, Store};
+use store::{AuditEntry, Registration, Store};
 
 pub use exchange::{ExchangeError, Waiting};
-pub use options::{Options, StartedPolicy};
+pub use input::{ReservedId, check_new_id};
+pub use options::{Options, StartedPolicy, contains_password};
 pub use placing::{CancelError, PlaceError};
 pub use store::Error;
+pub use tokens::{NewToken, TokenError};
 
 /// A monotonic clock in milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
@@ -69,6 +76,7 @@ struct Inner {
     /// Wakes the keeper before its next scheduled round.
     keeper: Notify,
     streams: Arc<Semaphore>,
+    limits: access::Limits,
     /// Cancelling this token ends all waiting requests and tasks.
     stop: CancellationToken,
 }
@@ -83,6 +91,7 @@ impl Backend {
     pub async fn open_with(options: Options, clock: Clock, stop: CancellationToken) -> Result<Self, Error> {
         let store = Store::open(&options).await?;
         let backend = Self(Arc::new(Inner {
+            limits: access::Limits::new(&options),
             options,
             store,
             clock,
@@ -93,51 +102,22 @@ impl Backend {
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stop,
         }));
-        if let Some(token) = backend.0.options.operator_token.clone() {
-            backend.keep_token(token, Holder { role: Role::Operator, name: "operator".to_owned() }).await?;
-        }
         backend.refresh().await?;
         Ok(backend)
     }
 
-    /// Issues a new token for a client, an operator or a registered kitchen. Only its hash is stored, so it can't be shown again.
-    pub async fn issue_token(&self, holder: Holder) -> Result<String, Error> {
-        let token = store::new_token();
-        self.keep_token(token.clone(), holder).await?;
-        Ok(token)
-    }
-
-    async fn keep_token(&self, token: String, holder: Holder) -> Result<(), Error> {
-        let wall = clock::wall_ms();
-        self.store().write(move |c| Box::pin(async move { store::add_token(c, &token, &holder, wall).await })).await
-    }
-
-    /// Issues a new token for a kitchen and revokes the previous ones.
-    pub async fn renew_token(&self, kitchen: &Id) -> Result<String, Error> {
-        let token = store::new_token();
-        self.set_token(kitchen, token.clone()).await?;
-        Ok(token)
-    }
-
-    /// Sets a kitchen's token and revokes the previous ones.
-    pub async fn set_token(&self, kitchen: &Id, token: String) -> Result<(), Error> {
-        let holder = Holder { role: Role::Kitchen, name: kitchen.to_string() };
-        let wall = clock::wall_ms();
-        self.store()
+    /// Adds a kitchen, or updates its registration. Returns true if the kitchen is new.
+    pub async fn register(&self, registration: Registration, entry: AuditEntry) -> Result<bool, Error> {
+        let id = registration.id.clone();
+        let is_new = self
+            .store()
             .write(move |c| {
                 Box::pin(async move {
-                    store::remove_tokens(c, &holder).await?;
-                    store::add_token(c, &token, &holder, wall).await
+                    store::add_audit(c, &entry).await?;
+                    store::put_kitchen(c, &registration).await
                 })
             })
-            .await
-    }
-
-    /// Adds a kitchen, or updates its registration. Returns true if the kitchen is new.
-    pub async fn register(&self, registration: Registration) -> Result<bool, Error> {
-        let id = registration.id.clone();
-        let is_new =
-            self.store().write(move |c| Box::pin(async move { store::put_kitchen(c, &registration).await })).await?;
+            .await?;
         if let Some(row) = self.store().kitchen(&id).await? {
             self.directory().put(row, self.now());
         }

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use brigade_protocol::Millis;
+use brigade_web::access::{FAILURES_PER_MIN, REQUESTS_PER_S, token};
 use brigade_web::telemetry;
 
 /// Configuration of the backend. Durations are in milliseconds unless the name says otherwise.
@@ -25,8 +26,14 @@ pub struct Options {
     pub ca: Option<PathBuf>,
     /// Database URL: `sqlite://file` or `postgres://user:password@host/name`.
     pub database: String,
-    /// Initial operator token, for automated installations. Only its hash is stored.
+    /// An operator token, for automated installations. It is valid while it is configured, and is never stored.
     pub operator_token: Option<String>,
+    /// Maximum sustained requests per second for each token.
+    pub requests_per_s: u64,
+    /// Maximum failed authentications per minute from one client address.
+    pub failures_per_min: u64,
+    /// Maximum number of event streams for each token. The same limit applies separately to long polls.
+    pub streams_per_token: usize,
     /// Assignment lease duration, 5 s to 1 h. A kitchen may start backend orders for this long after its last request.
     pub lease_ms: Millis,
     /// Safety margin between the end of a lease and the reassignment of the orders: 1 s to 10 min.
@@ -69,6 +76,9 @@ impl Default for Options {
             ca: None,
             database: "sqlite://brigade.db".to_owned(),
             operator_token: None,
+            requests_per_s: REQUESTS_PER_S,
+            failures_per_min: FAILURES_PER_MIN,
+            streams_per_token: 1_000,
             lease_ms: 300_000,
             margin_ms: 10_000,
             unreachable_ms: 25_000,
@@ -95,6 +105,9 @@ impl Options {
             ("started_fail_ms", self.started_fail_ms, 60_000, 604_800_000),
             ("logs_keep_hours", self.logs_keep_hours, 1, 87_600),
             ("connections", self.connections.into(), 2, 200),
+            ("requests_per_s", self.requests_per_s, 1, 1_000_000),
+            ("failures_per_min", self.failures_per_min, 1, 1_000_000),
+            ("streams_per_token", self.streams_per_token as u64, 1, 5_000),
         ];
         let out = ranges.into_iter().filter(|(_, value, min, max)| !(min..=max).contains(&value));
         let mut faults: Vec<String> =
@@ -108,6 +121,11 @@ impl Options {
         faults
     }
 
+    /// Returns true if `operator_token` is short enough to be guessed.
+    pub fn has_weak_token(&self) -> bool {
+        self.operator_token.as_ref().is_some_and(|secret| secret.len() < token::LENGTH_MIN)
+    }
+
     pub fn is_postgres(&self) -> bool {
         self.database.starts_with("postgres:") || self.database.starts_with("postgresql:")
     }
@@ -117,6 +135,13 @@ impl Options {
     pub fn wait_ms_max(&self) -> Millis {
         30_000.min(self.unreachable_ms / 2).min(self.lease_ms / 3)
     }
+}
+
+/// Returns true if a database URL contains a password, either after the user's name or as a parameter.
+pub fn contains_password(url: &str) -> bool {
+    let has_password =
+        |url: reqwest::Url| url.password().is_some() || url.query_pairs().any(|(key, _)| key == "password");
+    url.parse().is_ok_and(has_password)
 }
 
 #[cfg(test)]

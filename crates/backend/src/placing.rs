@@ -5,10 +5,11 @@ use brigade_protocol::{Id, Millis};
 use super::Backend;
 use super::directory::Directory;
 use super::explain::{Explanation, Other};
+use super::input::{ReservedId, check_new_id};
 use super::new_order::NewOrder;
 use super::order::{Input, Standing, Verdict, Why};
 use super::routing::{Choice, NoKitchen, Wanted, choose_kitchen};
-use super::store::{self, Change, Connection, Error, OrderRow};
+use super::store::{self, AuditEntry, Change, Connection, Error, OrderRow};
 
 /// Maximum number of attempts to update an order when writes conflict.
 const TRIES_MAX: usize = 16;
@@ -16,8 +17,10 @@ const TRIES_MAX: usize = 16;
 /// Why an order was rejected. Rejected orders are not stored.
 #[derive(Debug, thiserror::Error)]
 pub enum PlaceError {
-    /// The ID belongs to an order with different content.
-    #[error("order {0} already exists with different content: use a new ID for a new order")]
+    #[error(transparent)]
+    BadId(#[from] ReservedId),
+    /// The ID belongs to an order with different content or another owner. The error must not reveal whether the content matches.
+    #[error("the ID {0} is already used by another order: use a new ID for a new order")]
     Reused(Id),
     /// No kitchen offers one of the recipes.
     #[error("no kitchen offers the recipe {0}: see /v1/menu")]
@@ -56,24 +59,44 @@ pub(super) struct Note {
     pub what: String,
     pub reason: Option<String>,
     pub why: Option<Explanation>,
+    /// The request that caused the change. None if the backend made the decision.
+    pub entry: Option<AuditEntry>,
+}
+
+impl Note {
+    /// Describes the end of an order. The actor comes before the reason, so that a reason can't pose as an actor.
+    fn of_ending(what: &str, reason: &str, entry: Option<AuditEntry>) -> Self {
+        let what = match &entry {
+            None => format!("{what}: {reason}"),
+            Some(entry) if entry.reason.is_empty() => format!("{what} by {}", entry.actor),
+            Some(entry) => format!("{what} by {} ({})", entry.actor, entry.reason),
+        };
+        Self { what, reason: Some(reason.to_owned()), why: None, entry }
+    }
 }
 
 impl Backend {
     /// Places an order idempotently. Returns the row, and whether this call created it.
-    pub async fn place(&self, id: Id, body: NewOrder, client: &str) -> Result<(OrderRow, bool), PlaceError> {
+    pub async fn place(
+        &self,
+        id: Id,
+        body: NewOrder,
+        client: &str,
+        entry: AuditEntry,
+    ) -> Result<(OrderRow, bool), PlaceError> {
         if let Some(row) = self.store().order(&id).await? {
-            return same(row, &body);
+            return same(row, &body, client);
         }
+        check_new_id(&id)?;
         let choice = self.choose(&body, body.promise_ms, None, true)?;
         let kitchen = Some(choice.kitchen.clone());
         let new = store::NewOrder { id: id.clone(), body, client: client.to_owned(), kitchen, why: Some(choice.why) };
         let (wall, insert) = (self.now().wall, new.clone());
-        let created =
-            self.store().write(move |c| Box::pin(async move { store::insert_order(c, &insert, wall).await })).await?;
+        let created = self.store().write(move |c| Box::pin(insert_in(c, insert, entry, wall))).await?;
         if !created {
             // A concurrent request has just placed the same order.
             let row = self.store().order(&id).await?.ok_or(Error::Contention)?;
-            return same(row, &new.body);
+            return same(row, &new.body, client);
         }
         self.signal_change(&id, [Some(&choice.kitchen), None]);
         tracing::debug!(order.id = %id, kitchen = %choice.kitchen, "Assigned order {id} to kitchen {}", choice.kitchen);
@@ -130,8 +153,10 @@ impl Backend {
     }
 
     /// Cancels an order immediately if it has not been started. Otherwise, asks its kitchen to cancel it.
-    pub async fn cancel(&self, order: &Id, reason: &str) -> Result<OrderRow, CancelError> {
-        let note = Note { what: format!("cancellation: {reason}"), reason: Some(reason.to_owned()), why: None };
+    pub async fn cancel(&self, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
+        let reason =
+            if entry.reason.is_empty() { format!("cancelled by {}", entry.actor) } else { entry.reason.clone() };
+        let note = Note::of_ending("cancellation", &reason, Some(entry));
         let changed = self.change(order, None, Input::Cancel, note).await?;
         let (row, verdict) = changed.ok_or_else(|| CancelError::Unknown(order.clone()))?;
         match verdict {
@@ -143,8 +168,13 @@ impl Backend {
     }
 
     /// Abandons a started order whose kitchen is unreachable.
-    pub(super) async fn fail(&self, order: &Id, reason: &str) -> Result<Option<(OrderRow, Verdict)>, Error> {
-        let note = Note { what: format!("given up: {reason}"), reason: Some(reason.to_owned()), why: None };
+    pub(super) async fn fail(
+        &self,
+        order: &Id,
+        reason: &str,
+        entry: Option<AuditEntry>,
+    ) -> Result<Option<(OrderRow, Verdict)>, Error> {
+        let note = Note::of_ending("given up", reason, entry);
         self.change(order, None, Input::Fail, note).await
     }
 
@@ -175,6 +205,19 @@ impl Backend {
     }
 }
 
+async fn insert_in(
+    connection: &mut Connection,
+    new: store::NewOrder,
+    entry: AuditEntry,
+    wall: u64,
+) -> Result<bool, Error> {
+    let is_new = store::insert_order(connection, &new, wall).await?;
+    if is_new {
+        store::add_audit(connection, &entry).await?;
+    }
+    Ok(is_new)
+}
+
 async fn decide_in(
     connection: &mut Connection,
     id: Id,
@@ -196,9 +239,12 @@ async fn decide_in(
             Verdict::Change(standing) => standing,
             Verdict::Unchanged(why) => return Ok(Some((row.clone(), row, Verdict::Unchanged(why)))),
         };
-        let Note { what, reason, why } = note.clone();
+        let Note { what, reason, why, entry } = note.clone();
         let change = Change { standing: standing.clone(), what, reason, returned_by: None, why };
         if store::change_order(connection, &row, &change, wall).await? {
+            if let Some(entry) = &entry {
+                store::add_audit(connection, entry).await?;
+            }
             return Ok(Some((row.clone(), changed(row, change, wall), Verdict::Change(standing))));
         }
     }
@@ -217,6 +263,6 @@ pub(super) fn changed(row: OrderRow, change: Change, wall: u64) -> OrderRow {
     }
 }
 
-fn same(row: OrderRow, body: &NewOrder) -> Result<(OrderRow, bool), PlaceError> {
-    if row.body == *body { Ok((row, false)) } else { Err(PlaceError::Reused(row.id)) }
+fn same(row: OrderRow, body: &NewOrder, client: &str) -> Result<(OrderRow, bool), PlaceError> {
+    if row.client == client && row.body == *body { Ok((row, false)) } else { Err(PlaceError::Reused(row.id)) }
 }

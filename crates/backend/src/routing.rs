@@ -130,7 +130,8 @@ pub fn choose_kitchen(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> Resu
         return Err(NoKitchen::Now(excluded));
     };
     if wanted.late_ms_max.is_some_and(|max_ms| best.numbers.late_ms > max_ms) {
-        let earliest_ms = scored.iter().map(|s| s.numbers.ready_ms + s.numbers.travel_ms).min().unwrap_or_default();
+        let earliest_ms =
+            scored.iter().map(|s| s.numbers.ready_ms.saturating_add(s.numbers.travel_ms)).min().unwrap_or_default();
         return Err(NoKitchen::TooLate { earliest_ms });
     }
     let near = scored.iter().filter(|s| is_near(&s.numbers, &best.numbers));

@@ -26,7 +26,7 @@ mod said;
 mod status;
 mod table;
 pub mod token;
-mod tokens;
+pub(super) mod tokens;
 mod top;
 
 use std::io::{self, Write};

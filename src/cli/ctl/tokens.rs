@@ -65,7 +65,7 @@ impl Role {
     }
 }
 
-pub async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), Failure> {
+pub(super) async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), Failure> {
     match tokens {
         Tokens::List => {
             let answer = session.client.get("/v1/tokens").await?;
@@ -89,7 +89,7 @@ pub async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Result<(), 
     }
 }
 
-fn list(answer: &Value) -> String {
+pub fn list(answer: &Value) -> String {
     let row = |t: &Value| {
         let ends = if t["ended"] == true { format!("{} (expired)", text(t, "/ends_at")) } else { text(t, "/ends_at") };
         [text(t, "/id"), text(t, "/name"), text(t, "/role"), text(t, "/added_at"), ends, text(t, "/last_used")]
@@ -115,7 +115,7 @@ fn added(t: &Value) -> String {
 }
 
 /// Parses a duration, such as `90d`, `12h`, `30m` or `45s`, into milliseconds.
-fn parse_life_ms(text: &str) -> Result<u64, String> {
+pub fn parse_life_ms(text: &str) -> Result<u64, String> {
     let wrong = || format!("{text:?} is not a duration: use a number with d, h, m or s, such as 90d");
     let unit = text.chars().last().ok_or_else(wrong)?;
     let unit_ms = match unit {

@@ -20,7 +20,7 @@ use super::processes::{spawn_with, terminate};
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Operator token. A fixed token is safe, because the backend stops with the demo and listens only on loopback.
-const OPERATOR: &str = "demo-operator-token";
+const OPERATOR: &str = "demo-operator-token-for-loopback-only";
 
 /// A backend process backed by an SQLite file. The process is killed on drop.
 pub struct Backend {

@@ -67,6 +67,8 @@ struct Size {
 
 /// Measures the backend with 10, 100 and 1,000 kitchens.
 pub async fn measure(database: Option<&str>, stop: &CancellationToken) -> Result<Figures> {
+    let has_password = database.is_some_and(brigade_backend::contains_password);
+    anyhow::ensure!(!has_password, "--database contains a password, which other users can see: set PGPASSWORD instead");
     raise_open_files();
     let mut sizes = Vec::new();
     for kitchens in [10, 100, 1_000] {
@@ -149,6 +151,8 @@ async fn start(database: &str) -> Result<(Child, String)> {
     let mut command = Command::new(crate::program()?);
     command.args(["backend", "--listen", "127.0.0.1:0", "--database", database]);
     command.env("BRIGADE_BACKEND_OPERATOR_TOKEN", TOKEN).env("RUST_LOG", "error").kill_on_drop(true);
+    // All clients share one token.
+    command.env("BRIGADE_BACKEND_REQUESTS_PER_S", "1000000");
     let mut child = command.stdout(Stdio::piped()).spawn()?;
     let mut line = String::new();
     BufReader::new(child.stdout.take().context("the backend has no standard output")?).read_line(&mut line).await?;

@@ -18,7 +18,11 @@ fn problems(shape: &Shape) -> Vec<Kind> {
     let mut kinds = vec![Kind::TimeLimit];
     if !shape.is_open {
         // The token is looked up in the database.
-        kinds.extend([Kind::Unauthenticated, Kind::Forbidden, Kind::Storage]);
+        kinds.extend([Kind::Unauthenticated, Kind::Forbidden, Kind::TooManyRequests, Kind::Storage]);
+    }
+    if !shape.is_read {
+        // The headers with the actor and the reason are validated.
+        kinds.push(Kind::Invalid);
     }
     if shape.takes("path", "id") {
         kinds.push(Kind::BadId);

@@ -1,19 +1,19 @@
 //! Endpoints to list and acknowledge escalations. A kitchen raises one when a device fails too often.
 
-use axum::Json as JsonBody;
 use axum::extract::State;
+use axum::{Extension, Json as JsonBody};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_protocol as protocol;
 
 use crate::Backend;
-use crate::store;
+use crate::store::{self, AuditEntry};
 use brigade_net::clock::wall_ms;
 
 use super::extract::{Id, MaybeJson, Operator};
-use super::orders::Word;
 use super::problems::{Kind, Problem};
+use super::requester::Word;
 use super::views::EscalationView;
 
 /// Maximum number of escalations returned.
@@ -52,16 +52,19 @@ pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Resu
 )]
 pub async fn acknowledge(
     State(backend): State<Backend>,
-    Operator(operator): Operator,
+    Operator(_): Operator,
+    Extension(mut entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<JsonBody<EscalationView>, Problem> {
     let unknown = || Problem::new(Kind::UnknownEscalation, format!("there is no escalation {id}: see /v1/escalations"));
     let seq: u64 = id.as_str().parse().map_err(|_| unknown())?;
-    let (who, wall) = (said.actor.unwrap_or(operator.name), wall_ms());
+    said.add_to(&mut entry)?;
+    entry.object = format!("escalations/{seq}");
+    let wall = wall_ms();
     let escalation = backend
         .store()
-        .write(move |c| Box::pin(async move { store::acknowledge(c, seq, &who, wall).await }))
+        .write(move |c| Box::pin(async move { store::acknowledge(c, seq, &entry, wall).await }))
         .await?
         .ok_or_else(unknown)?;
     Ok(JsonBody(EscalationView::of(escalation)))

@@ -5,12 +5,14 @@ use axum::extract::State;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
+use crate::access::Caller;
 use crate::store::{Holder, Role};
 use crate::{Backend, Waiting};
 use brigade_protocol as protocol;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 
-use super::extract::{Caller, Id, Json, Query, forbidden};
+use super::extract::{Id, Json, Query, forbidden};
+use super::guard::check_again;
 use super::problems::{Kind, Problem};
 
 /// Query parameter `?wait_ms=N`.
@@ -36,13 +38,17 @@ pub struct ExchangeQuery {
 )]
 pub async fn exchange(
     State(backend): State<Backend>,
-    Caller(caller): Caller,
+    caller: Caller,
     Id(kitchen): Id<protocol::Id>,
     Query(query): Query<ExchangeQuery>,
     Json(request): Json<ExchangeRequest>,
 ) -> Result<JsonBody<ExchangeAnswer>, Problem> {
-    refuse_others(&caller, &kitchen)?;
-    Ok(JsonBody(backend.exchange(&kitchen, &request, Waiting::UpTo(query.wait_ms)).await?))
+    refuse_others(&caller.holder, &kitchen)?;
+    let place = backend.0.limits.exchanges.take(caller.key());
+    let waiting = if place.is_some() { Waiting::UpTo(query.wait_ms) } else { Waiting::No };
+    let answer = backend.exchange(&kitchen, &request, waiting).await?;
+    check_again(&backend, &caller).await?;
+    Ok(JsonBody(answer))
 }
 
 fn refuse_others(caller: &Holder, kitchen: &protocol::Id) -> Result<(), Problem> {

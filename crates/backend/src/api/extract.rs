@@ -1,69 +1,55 @@
 //! Extractors for handlers: IDs, queries, JSON bodies and the caller. Each returns an error response if its input is invalid.
 //!
-//! Every handler that uses the backend must also take one of `Client`, `Operator` or `Caller`, which check the token. A test checks this by
-//! calling every route in the OpenAPI document without a token.
+//! Every handler that uses the backend must also take one of `Client`, `Operator` or `Caller`, which require a token that `guard` has
+//! admitted. A test checks this by calling every route in the OpenAPI document without a token.
 
-use axum::extract::{FromRef, FromRequestParts};
+use axum::extract::FromRequestParts;
+use axum::http::HeaderMap;
 use axum::http::request::Parts;
 
-use crate::Backend;
+use brigade_web::access::Denial;
+
+use crate::access::Caller;
 use crate::store::{Holder, Role};
 
 use super::problems::{Kind, Problem};
 
 brigade_web::extractors!();
 
-/// The holder of any valid token.
-pub struct Caller(pub Holder);
-
 /// A caller with a client's or an operator's token.
-pub struct Client(pub Holder);
+pub struct Client(pub Caller);
 
 /// A caller with an operator's token.
-pub struct Operator(pub Holder);
+pub struct Operator(pub Caller);
 
-impl<S: Send + Sync> FromRequestParts<S> for Caller
-where
-    Backend: FromRef<S>,
-{
+impl<S: Send + Sync> FromRequestParts<S> for Caller {
     type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        let token = brigade_web::bearer(&parts.headers);
-        let token = token.ok_or_else(|| Problem::unauthenticated("send the header authorization: Bearer TOKEN"))?;
-        let holder = Backend::from_ref(state).store().holder(token).await?;
-        holder
-            .map(Self)
-            .ok_or_else(|| Problem::unauthenticated("the token is not valid: ask an operator for a new one"))
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        parts.extensions.get().cloned().ok_or_else(|| Denial::Unauthenticated.into())
     }
 }
 
-impl<S: Send + Sync> FromRequestParts<S> for Client
-where
-    Backend: FromRef<S>,
-{
+impl<S: Send + Sync> FromRequestParts<S> for Client {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        let Caller(holder) = Caller::from_request_parts(parts, state).await?;
-        match holder.role {
-            Role::Client | Role::Operator => Ok(Self(holder)),
-            Role::Kitchen => Err(forbidden(&holder, "a client or an operator")),
+        let caller = Caller::from_request_parts(parts, state).await?;
+        match caller.holder.role {
+            Role::Client | Role::Operator => Ok(Self(caller)),
+            Role::Kitchen => Err(forbidden(&caller.holder, "a client or an operator")),
         }
     }
 }
 
-impl<S: Send + Sync> FromRequestParts<S> for Operator
-where
-    Backend: FromRef<S>,
-{
+impl<S: Send + Sync> FromRequestParts<S> for Operator {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        let Caller(holder) = Caller::from_request_parts(parts, state).await?;
-        match holder.role {
-            Role::Operator => Ok(Self(holder)),
-            Role::Client | Role::Kitchen => Err(forbidden(&holder, "an operator")),
+        let caller = Caller::from_request_parts(parts, state).await?;
+        match caller.holder.role {
+            Role::Operator => Ok(Self(caller)),
+            Role::Client | Role::Kitchen => Err(forbidden(&caller.holder, "an operator")),
         }
     }
 }
@@ -73,4 +59,12 @@ pub fn forbidden(holder: &Holder, needed: &str) -> Problem {
     let (role, name) = (holder.role.as_str(), &holder.name);
     tracing::warn!(role, name, "Rejected the token of {role} {name}: the request requires a token for {needed}");
     Problem::new(Kind::Forbidden, format!("this token belongs to {role} {name}: use a token for {needed}"))
+}
+
+/// Parses the `Idempotency-Key` header, which contains the ID of a new order or token.
+pub fn key_of(headers: &HeaderMap) -> Result<brigade_protocol::Id, Problem> {
+    let key = headers.get("idempotency-key").and_then(|v| v.to_str().ok()).map(|v| v.trim().trim_matches('"'));
+    let detail = "send an idempotency-key header with an ID of your choice, and send the same ID when you retry";
+    let key = key.ok_or_else(|| Problem::new(Kind::MissingIdempotencyKey, detail))?;
+    key.parse().map_err(|e| Problem::new(Kind::BadId, e))
 }

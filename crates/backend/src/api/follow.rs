@@ -10,14 +10,17 @@ use axum::response::Response;
 use axum::response::sse::Event as Message;
 use futures::Stream;
 use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, timeout};
 
 use crate::Backend;
-use crate::store::{Error, HistoryRow, OrderRow};
+use crate::access::Caller;
+use crate::shares::Place;
+use crate::store::{HistoryRow, OrderRow};
 use brigade_protocol as protocol;
 use brigade_web::{IDLE, event_stream, last_event_id};
 
 use super::extract::{Client, Id};
+use super::guard::check_again;
 use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::views::{HistoryMessage, HistoryView};
@@ -25,17 +28,29 @@ use super::views::{HistoryMessage, HistoryView};
 /// Maximum duration of a long poll, in seconds.
 pub const WAIT_S_MAX: u64 = 60;
 /// Returns the order once its revision exceeds `after`, or after `wait_s` seconds.
-pub async fn wait_for(backend: &Backend, id: &protocol::Id, after: u64, wait_s: u64) -> Result<OrderRow, Problem> {
+pub async fn wait_for(
+    backend: &Backend,
+    caller: &Caller,
+    id: &protocol::Id,
+    after: u64,
+    wait_s: u64,
+) -> Result<OrderRow, Problem> {
+    let place = backend.0.limits.polls.take(caller.key());
+    if place.is_none() && wait_s > 0 {
+        return Err(Problem::new(Kind::TooManyStreams, "this token has too many waiting requests: poll without wait"));
+    }
     let until = Instant::now() + Duration::from_secs(wait_s);
     let mut signal = backend.signals().subscribe_to_order(id);
     loop {
         signal.mark_unchanged();
-        let row = find(backend, id).await?;
+        let row = find(backend, caller, id).await?;
+        check_again(backend, caller).await?;
         if row.revision > after || Instant::now() >= until || backend.0.stop.is_cancelled() {
             return Ok(row);
         }
+        let wait = caller.limit_wait(until.saturating_duration_since(Instant::now()));
         // It does not matter why the wait ended: the loop reads the database again.
-        let _ = backend.0.stop.run_until_cancelled(timeout_at(until, signal.changed())).await;
+        let _ = backend.0.stop.run_until_cancelled(timeout(wait, signal.changed())).await;
     }
 }
 
@@ -61,24 +76,25 @@ pub async fn wait_for(backend: &Backend, id: &protocol::Id, after: u64, wait_s: 
 )]
 pub async fn events(
     State(backend): State<Backend>,
-    Client(_): Client,
+    Client(client): Client,
     Id(id): Id<protocol::Id>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let after = last_event_id(&headers, "a revision of the order")?.unwrap_or(0);
-    let place = backend.0.streams.clone().try_acquire_owned();
-    let place = place.map_err(|_| {
+    let place = backend.0.limits.streams.take(client.key()).zip(backend.0.streams.clone().try_acquire_owned().ok());
+    let place = place.ok_or_else(|| {
         Problem::new(Kind::TooManyStreams, "poll the order instead, with the parameters after_revision and wait")
     })?;
-    let row = find(&backend, &id).await?;
-    Ok(event_stream(messages(backend, row, after, place)))
+    let row = find(&backend, &client, &id).await?;
+    Ok(event_stream(messages(backend, client, row, after, place)))
 }
 
 fn messages(
     backend: Backend,
+    caller: Caller,
     row: OrderRow,
     mut after: u64,
-    place: OwnedSemaphorePermit,
+    place: (Place, OwnedSemaphorePermit),
 ) -> impl Stream<Item = Result<Message, Infallible>> {
     async_stream::stream! {
         let _place = place;
@@ -86,7 +102,7 @@ fn messages(
         yield Ok(Message::default().retry(Duration::from_secs(1)).comment("history of an order"));
         loop {
             signal.mark_unchanged();
-            let Ok(lines) = lines_after(&backend, &row, after).await else { return };
+            let Ok(lines) = lines_after(&backend, &caller, &row, after).await else { return };
             for line in &lines {
                 after = line.revision;
                 let view = HistoryView::of(line, row.placed_wall);
@@ -96,7 +112,7 @@ fn messages(
             if backend.0.stop.is_cancelled() || lines.last().is_some_and(|line| !line.state.is_open()) {
                 return;
             }
-            match backend.0.stop.run_until_cancelled(timeout(IDLE, signal.changed())).await {
+            match backend.0.stop.run_until_cancelled(timeout(caller.limit_wait(IDLE), signal.changed())).await {
                 Some(Ok(_)) => {}
                 Some(Err(_)) => yield Ok(Message::default().comment("no change")),
                 None => return,
@@ -105,7 +121,14 @@ fn messages(
     }
 }
 
-async fn lines_after(backend: &Backend, row: &OrderRow, after: u64) -> Result<Vec<HistoryRow>, Error> {
+/// Checks the token after reading, so that a change made after a revocation is never sent.
+async fn lines_after(
+    backend: &Backend,
+    caller: &Caller,
+    row: &OrderRow,
+    after: u64,
+) -> Result<Vec<HistoryRow>, Problem> {
     let lines = backend.store().history(&row.id).await?;
+    check_again(backend, caller).await?;
     Ok(lines.into_iter().filter(|line| line.revision > after).collect())
 }

@@ -2,21 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use axum::Json as JsonBody;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json as JsonBody};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::Backend;
 use crate::new_order::Place;
 use crate::routing::KitchenState;
-use crate::store::{self, Holder, KitchenRow, Mode, Registration, Role};
+use crate::store::{self, AuditEntry, Holder, KitchenRow, Mode, Registration, Role};
+use crate::{Backend, check_new_id};
 use brigade_protocol as protocol;
 
 use super::extract::{Client, Id, Json, Operator};
 use super::problems::{Kind, Problem};
+use super::tokens::NO_STORE;
 use super::views::KitchenView;
 
 /// Registration of a kitchen.
@@ -50,7 +51,7 @@ struct Url(String);
 
 /// A kitchen's new token.
 #[derive(Serialize, ToSchema)]
-pub struct TokenView {
+pub struct KitchenTokenView {
     /// ID of the kitchen.
     kitchen: String,
     /// The token. It is shown only once, and replaces the kitchen's previous tokens.
@@ -66,16 +67,20 @@ pub struct TokenView {
     tag = "kitchens",
     params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
     request_body = NewKitchen,
-    responses((status = 201, body = TokenView), (status = 200, body = KitchenView)),
+    responses((status = 201, body = KitchenTokenView), (status = 200, body = KitchenView)),
 )]
 pub async fn put(
     State(backend): State<Backend>,
     Operator(_): Operator,
+    Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     Json(new): Json<NewKitchen>,
 ) -> Result<Response, Problem> {
     if let Some(fault) = fault(&new) {
         return Err(Problem::new(Kind::Invalid, fault));
+    }
+    if backend.store().kitchen(&id).await?.is_none() {
+        check_new_id(&id)?;
     }
     let registration = Registration {
         id: id.clone(),
@@ -85,9 +90,10 @@ pub async fn put(
         urls: new.urls,
         api_token: new.api_token.unwrap_or_default(),
     };
-    if backend.register(registration).await? {
-        let token = backend.renew_token(&id).await?;
-        return Ok((StatusCode::CREATED, JsonBody(TokenView { kitchen: id.to_string(), token })).into_response());
+    if backend.register(registration, entry.clone()).await? {
+        let token = backend.renew_token(&id, entry).await?;
+        return Ok((StatusCode::CREATED, NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token }))
+            .into_response());
     }
     Ok(JsonBody(backend.kitchen_view(&find(&backend, &id).await?).await?).into_response())
 }
@@ -113,17 +119,18 @@ fn fault(new: &NewKitchen) -> Option<String> {
     operation_id = "renew_kitchen_token",
     tag = "kitchens",
     params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
-    responses((status = 200, body = TokenView)),
+    responses((status = 200, body = KitchenTokenView)),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
 pub async fn renew_token(
     State(backend): State<Backend>,
     Operator(_): Operator,
+    Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
-) -> Result<JsonBody<TokenView>, Problem> {
+) -> Result<Response, Problem> {
     find(&backend, &id).await?;
-    let token = backend.renew_token(&id).await?;
-    Ok(JsonBody(TokenView { kitchen: id.to_string(), token }))
+    let token = backend.renew_token(&id, entry).await?;
+    Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response())
 }
 
 /// `DELETE /v1/kitchens/{id}`: retires a kitchen and revokes its tokens. Orders that it has not started move to other kitchens once its
@@ -140,6 +147,7 @@ pub async fn renew_token(
 pub async fn retire(
     State(backend): State<Backend>,
     Operator(_): Operator,
+    Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
 ) -> Result<StatusCode, Problem> {
     let kitchen = id.clone();
@@ -148,7 +156,11 @@ pub async fn retire(
         .write(move |c| {
             Box::pin(async move {
                 store::remove_tokens(c, &Holder { role: Role::Kitchen, name: kitchen.to_string() }).await?;
-                store::retire_kitchen(c, &kitchen).await
+                let is_retired = store::retire_kitchen(c, &kitchen).await?;
+                if is_retired {
+                    store::add_audit(c, &entry).await?;
+                }
+                Ok(is_retired)
             })
         })
         .await?
@@ -268,7 +280,10 @@ pub async fn statistics(
     let mut sum: BTreeMap<String, u64> = BTreeMap::new();
     for row in backend.store().kitchens().await? {
         let counts = row.report.map(|report| report.statistics).unwrap_or_default();
-        counts.iter().for_each(|(name, count)| *sum.entry(name.clone()).or_default() += count);
+        for (name, count) in &counts {
+            let total = sum.entry(name.clone()).or_default();
+            *total = total.saturating_add(*count);
+        }
         kitchens.insert(row.registration.id.to_string(), counts);
     }
     let orders = orders.into_iter().map(|(state, count)| (state.as_str().to_ascii_lowercase(), count)).collect();

@@ -44,7 +44,7 @@ pub struct ListQuery {
     cursor: Option<String>,
 }
 
-/// `GET /v1/orders`: lists orders in pages, newest first.
+/// `GET /v1/orders`: lists orders in pages, newest first. A client sees only its own.
 #[utoipa::path(
     get,
     path = "/v1/orders",
@@ -55,12 +55,13 @@ pub struct ListQuery {
 )]
 pub async fn list(
     State(backend): State<Backend>,
-    Client(_): Client,
+    Client(client): Client,
     Query(query): Query<ListQuery>,
 ) -> Result<JsonBody<OrderPage>, Problem> {
     let limit = page_limit(query.limit, 50, LIMIT_MAX)?;
     let filter = OrderFilter {
         states: states(query.status.as_deref().unwrap_or("all"))?,
+        owner: client.holder.scope(),
         kitchen: query.kitchen.map(|k| id(&k)).transpose()?,
         before: query.cursor.map(|c| before(&c)).transpose()?,
         limit: limit as u32,

@@ -3,12 +3,14 @@
 //!
 //! Each route is registered together with its description, so the two always match. Handlers only translate between HTTP and the backend.
 
+mod audit;
 mod describe;
 mod edge;
 mod escalations;
 mod exchange;
 mod extract;
 mod follow;
+mod guard;
 mod health;
 mod kitchens;
 mod list;
@@ -16,8 +18,12 @@ mod logs;
 mod orders;
 mod page;
 pub mod problems;
+mod requester;
 mod settings;
+mod tokens;
 mod views;
+
+use std::sync::Arc;
 
 use axum::extract::DefaultBodyLimit;
 use axum::{Router, middleware};
@@ -28,6 +34,8 @@ use utoipa_axum::routes;
 
 use super::Backend;
 use problems::{Kind, Problem};
+
+pub use tokens::Tokens;
 
 /// Maximum size of a request body, in bytes: enough for an exchange with the maximum number of outcomes and log lines of normal length.
 const BODY_MAX: usize = 2 << 20;
@@ -41,6 +49,7 @@ const BODY_MAX: usize = 2 << 20;
     tags(
         (name = "orders", description = "Place and track orders."),
         (name = "kitchens", description = "Registered kitchens, and their exchange with the backend."),
+        (name = "access", description = "Tokens and the audit log."),
         (name = "operation", description = "Configuration, logs, escalations and health checks.")
     ),
     security(("token" = []))
@@ -54,7 +63,9 @@ impl Backend {
         let components = description.components.get_or_insert_with(Default::default);
         components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
         let json = describe::text(&description);
+        let actions = Arc::new(requester::Actions::of(description));
         router
+            .route_layer(middleware::from_fn_with_state((self.clone(), actions), guard::guard))
             .route("/openapi.json", axum::routing::get(move || health::openapi(json.clone())))
             .fallback(unknown_route)
             .method_not_allowed_fallback(method_not_allowed)
@@ -84,6 +95,9 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(escalations::list))
         .routes(routes!(escalations::acknowledge))
         .routes(routes!(kitchens::statistics))
+        .routes(routes!(tokens::list, tokens::add))
+        .routes(routes!(tokens::revoke))
+        .routes(routes!(audit::list))
         .routes(routes!(health::livez))
         .routes(routes!(health::readyz))
         .routes(routes!(health::metrics))

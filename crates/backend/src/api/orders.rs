@@ -1,23 +1,25 @@
 //! Endpoints to place, show, cancel and quote orders, and to record an operator's decision. `list` returns pages of orders; `follow` waits
 //! for changes.
 
-use axum::Json as JsonBody;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json as JsonBody};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::Backend;
+use crate::access::Caller;
 use crate::new_order::NewOrder;
 use crate::order::{Verdict, Why};
-use crate::store::OrderRow;
+use crate::store::{AuditEntry, OrderRow};
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 
-use super::extract::{Client, Id, Json, MaybeJson, Operator, Query};
+use super::extract::{Client, Id, Json, MaybeJson, Operator, Query, key_of};
 use super::follow;
 use super::problems::{Kind, Problem};
+use super::requester::Word;
 use super::views::{HistoryView, OrderView};
 
 /// `PUT /v1/orders/{id}`: places an order. Returns 201 for a new order, and 200 if the same request is repeated.
@@ -36,13 +38,14 @@ use super::views::{HistoryView, OrderView};
 pub async fn place(
     State(backend): State<Backend>,
     Client(client): Client,
+    Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     Json(body): Json<NewOrder>,
 ) -> Result<Response, Problem> {
     if let Some(fault) = body.fault() {
         return Err(Problem::new(Kind::Invalid, fault));
     }
-    let (row, created) = backend.place(id, body, &client.name).await?;
+    let (row, created) = backend.place(id, body, &client.holder.owner(), entry).await?;
     let status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = (status, JsonBody(OrderView::of(&row, wall_ms()))).into_response();
     if let Ok(location) = HeaderValue::from_str(&format!("/v1/orders/{}", row.id)) {
@@ -68,16 +71,11 @@ pub async fn place(
 pub async fn create(
     state: State<Backend>,
     client: Client,
+    entry: Extension<AuditEntry>,
     headers: HeaderMap,
     body: Json<NewOrder>,
 ) -> Result<Response, Problem> {
-    let key = headers.get("idempotency-key").and_then(|v| v.to_str().ok()).map(|v| v.trim().trim_matches('"'));
-    let key = key.ok_or_else(|| {
-        let detail = "send an idempotency-key header with an ID of your choice, and send the same ID when you retry. It becomes the order's ID";
-        Problem::new(Kind::MissingIdempotencyKey, detail)
-    })?;
-    let id = key.parse().map_err(|e| Problem::new(Kind::BadId, e))?;
-    place(state, client, Id(id), body).await
+    place(state, client, entry, Id(key_of(&headers)?), body).await
 }
 
 /// Query parameters `?after_revision=N&wait=SECONDS`.
@@ -102,11 +100,11 @@ pub struct ShowQuery {
     tag = "orders",
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client."), ShowQuery),
     responses((status = 200, body = OrderView)),
-    extensions(("x-problems" = json!([Kind::UnknownOrder]))),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::TooManyStreams]))),
 )]
 pub async fn show(
     State(backend): State<Backend>,
-    Client(_): Client,
+    Client(client): Client,
     Id(id): Id<protocol::Id>,
     Query(query): Query<ShowQuery>,
 ) -> Result<JsonBody<OrderView>, Problem> {
@@ -115,22 +113,10 @@ pub async fn show(
         return Err(Problem::new(Kind::BadQuery, format!("wait must be at most {} seconds", follow::WAIT_S_MAX)));
     }
     let row = match query.after_revision {
-        Some(revision) => follow::wait_for(&backend, &id, revision, wait_s).await?,
-        None => find(&backend, &id).await?,
+        Some(revision) => follow::wait_for(&backend, &client, &id, revision, wait_s).await?,
+        None => find(&backend, &client, &id).await?,
     };
     Ok(JsonBody(OrderView::of(&row, wall_ms())))
-}
-
-/// Name and reason to record with a request.
-#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Word {
-    /// Name of the person making the request. Default: the name of the token's holder.
-    #[serde(default)]
-    pub actor: Option<String>,
-    /// Reason, at most 200 characters.
-    #[serde(default)]
-    pub reason: Option<String>,
 }
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an order.
@@ -147,12 +133,13 @@ pub struct Word {
 pub async fn cancel(
     State(backend): State<Backend>,
     Client(client): Client,
+    Extension(mut entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<JsonBody<OrderView>, Problem> {
-    let reason = said.reason.unwrap_or_else(|| format!("cancelled by {}", said.actor.unwrap_or(client.name)));
-    let reason: String = reason.chars().take(200).collect();
-    let row = backend.cancel(&id, &reason).await?;
+    said.add_to(&mut entry)?;
+    find(&backend, &client, &id).await?;
+    let row = backend.cancel(&id, entry).await?;
     Ok(JsonBody(OrderView::of(&row, wall_ms())))
 }
 
@@ -169,9 +156,10 @@ pub async fn cancel(
 pub async fn withdraw(
     state: State<Backend>,
     client: Client,
+    entry: Extension<AuditEntry>,
     id: Id<protocol::Id>,
 ) -> Result<JsonBody<OrderView>, Problem> {
-    cancel(state, client, id, MaybeJson(Word::default())).await
+    cancel(state, client, entry, id, MaybeJson(Word::default())).await
 }
 
 /// History of an order.
@@ -193,10 +181,10 @@ pub struct Histories {
 )]
 pub async fn history(
     State(backend): State<Backend>,
-    Client(_): Client,
+    Client(client): Client,
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<Histories>, Problem> {
-    let row = find(&backend, &id).await?;
+    let row = find(&backend, &client, &id).await?;
     let lines = backend.store().history(&id).await?;
     Ok(JsonBody(Histories { items: lines.iter().map(|line| HistoryView::of(line, row.placed_wall)).collect() }))
 }
@@ -207,7 +195,7 @@ pub async fn history(
 pub struct Decision {
     /// The decision.
     decision: Decided,
-    /// Name of the operator. Default: the name of the token's holder.
+    /// Name of the operator. It is recorded after the token's name.
     #[serde(default)]
     actor: Option<String>,
     /// Reason, at most 200 characters.
@@ -239,16 +227,22 @@ pub enum Decided {
 pub async fn decide(
     State(backend): State<Backend>,
     Operator(operator): Operator,
+    Extension(mut entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     Json(said): Json<Decision>,
 ) -> Result<JsonBody<OrderView>, Problem> {
+    Word { actor: said.actor, reason: said.reason }.add_to(&mut entry)?;
     let row = match said.decision {
-        Decided::Wait => find(&backend, &id).await?,
+        Decided::Wait => {
+            let row = find(&backend, &operator, &id).await?;
+            backend.store().record(entry.with_detail("wait")).await?;
+            row
+        }
         Decided::Fail => {
-            let reason = said.reason.unwrap_or_else(|| "given up by an operator".to_owned());
-            let reason: String = reason.chars().take(200).collect();
-            let text = format!("{reason} ({})", said.actor.unwrap_or(operator.name));
-            let (row, verdict) = backend.fail(&id, &text).await?.ok_or_else(|| unknown(&id))?;
+            let reason = if entry.reason.is_empty() { "given up by an operator" } else { &entry.reason };
+            let text = format!("{reason} ({})", entry.actor);
+            let failed = backend.fail(&id, &text, Some(entry.with_detail("fail"))).await?;
+            let (row, verdict) = failed.ok_or_else(|| unknown(&id))?;
             refuse(&row, &verdict)?;
             row
         }
@@ -308,15 +302,16 @@ pub async fn quote(
     Ok(JsonBody(QuoteView {
         kitchen: choice.kitchen.to_string(),
         ready_in_ms: numbers.ready_ms,
-        there_in_ms: numbers.ready_ms + numbers.travel_ms,
+        there_in_ms: numbers.ready_ms.saturating_add(numbers.travel_ms),
         in_time: numbers.late_ms == 0,
         able: choice.why.able,
     }))
 }
 
-/// Looks up an order. Fails with 404 if it does not exist.
-pub(super) async fn find(backend: &Backend, id: &protocol::Id) -> Result<OrderRow, Problem> {
-    backend.store().order(id).await?.ok_or_else(|| unknown(id))
+/// Looks up an order. Another client's order gets the same 404 as one that does not exist.
+pub(super) async fn find(backend: &Backend, caller: &Caller, id: &protocol::Id) -> Result<OrderRow, Problem> {
+    let is_visible = |row: &OrderRow| caller.holder.scope().is_none_or(|owner| owner == row.client);
+    backend.store().order(id).await?.filter(is_visible).ok_or_else(|| unknown(id))
 }
 
 pub(super) fn unknown(id: &protocol::Id) -> Problem {

@@ -6,7 +6,8 @@ use axum::http::header::WWW_AUTHENTICATE;
 use serde_json::json;
 
 use crate::exchange::ExchangeError;
-use crate::{CancelError, Error, PlaceError};
+use crate::{CancelError, Error, PlaceError, ReservedId, TokenError};
+use brigade_web::access::Denial;
 use brigade_web::problems;
 
 problems! {
@@ -16,9 +17,9 @@ problems! {
     BadId = 400 "bad-id" "Invalid ID",
     /// The query string is invalid.
     BadQuery = 400 "bad-query" "Invalid query string",
-    /// An order was POSTed without an Idempotency-Key header.
+    /// An order or token was POSTed without an Idempotency-Key header.
     MissingIdempotencyKey = 400 "missing-idempotency-key" "Idempotency key required",
-    /// The token is missing or unknown.
+    /// The token is missing, unknown, expired or revoked.
     Unauthenticated = 401 "unauthenticated" "Authentication required",
     /// The token does not allow this request.
     Forbidden = 403 "forbidden" "Permission denied",
@@ -26,12 +27,14 @@ problems! {
     UnknownRoute = 404 "unknown-route" "Unknown route",
     /// The path does not support this method.
     MethodNotAllowed = 405 "method-not-allowed" "Method not allowed",
-    /// The order does not exist.
+    /// The order does not exist, or belongs to another client.
     UnknownOrder = 404 "unknown-order" "Unknown order",
     /// The kitchen does not exist.
     UnknownKitchen = 404 "unknown-kitchen" "Unknown kitchen",
     /// The escalation does not exist.
     UnknownEscalation = 404 "unknown-escalation" "Unknown escalation",
+    /// The token does not exist.
+    UnknownToken = 404 "unknown-token" "Unknown token",
     /// The order is closed and can't be cancelled.
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
     /// The state of the order does not allow this request.
@@ -48,13 +51,15 @@ problems! {
     UnknownField = 422 "unknown-field" "Unknown field",
     /// No kitchen offers the recipe.
     UnknownRecipe = 422 "unknown-recipe" "Recipe not on the menu",
-    /// The ID or key was already used for a different order.
+    /// The ID or key was already used for a different order or token.
     IdempotencyKeyReused = 422 "idempotency-key-reused" "Idempotency key already used",
     /// No kitchen can deliver the order in time.
     CapacityExceeded = 429 "capacity-exceeded" "Capacity exceeded",
+    /// The token or the address has exceeded its rate limit.
+    TooManyRequests = 429 "too-many-requests" "Too many requests",
     /// No kitchen can currently make the order.
     NoKitchen = 503 "no-kitchen" "No kitchen available",
-    /// Too many event streams are open.
+    /// Too many event streams or long polls are open.
     TooManyStreams = 503 "too-many-streams" "Too many event streams",
     /// The request timed out.
     TimeLimit = 503 "time-limit" "Request timed out",
@@ -62,10 +67,34 @@ problems! {
     Storage = 503 "storage" "Database unavailable",
 }
 
-impl Problem {
-    /// Builds the 401 response for a missing or unknown token.
-    pub fn unauthenticated(detail: &str) -> Self {
-        Self::new(Kind::Unauthenticated, detail).with_header(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))
+impl From<Denial> for Problem {
+    fn from(denial: Denial) -> Self {
+        match denial {
+            Denial::Unauthenticated => Self::new(Kind::Unauthenticated, denial)
+                .with_header(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")),
+            Denial::TooManyFailures { wait_s } | Denial::TooManyRequests { wait_s } => {
+                Self::new(Kind::TooManyRequests, denial).retry_after(wait_s)
+            }
+        }
+    }
+}
+
+impl From<ReservedId> for Problem {
+    fn from(error: ReservedId) -> Self {
+        Self::new(Kind::BadId, error)
+    }
+}
+
+impl From<TokenError> for Problem {
+    fn from(error: TokenError) -> Self {
+        let detail = error.to_string();
+        match error {
+            TokenError::BadId(error) => error.into(),
+            TokenError::Invalid(_) | TokenError::Taken => Self::new(Kind::Invalid, detail),
+            TokenError::Reused(token) => Self::new(Kind::IdempotencyKeyReused, detail).with("token", token.as_str()),
+            TokenError::Unknown(token) => Self::new(Kind::UnknownToken, detail).with("token", token.as_str()),
+            TokenError::Store(error) => error.into(),
+        }
     }
 }
 
@@ -82,6 +111,7 @@ impl From<PlaceError> for Problem {
     fn from(error: PlaceError) -> Self {
         let detail = error.to_string();
         match error {
+            PlaceError::BadId(error) => error.into(),
             PlaceError::Reused(order) => Self::new(Kind::IdempotencyKeyReused, detail).with("order", order.as_str()),
             PlaceError::UnknownRecipe(recipe) => Self::new(Kind::UnknownRecipe, detail).with("recipe", recipe.as_str()),
             PlaceError::NoKitchen(why) => {

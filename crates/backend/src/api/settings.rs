@@ -3,17 +3,17 @@
 
 use std::borrow::Cow;
 
-use axum::Json as JsonBody;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json as JsonBody};
 use serde::Serialize;
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-use crate::Backend;
 use crate::configuration::Document;
-use crate::store;
+use crate::store::{self, AuditEntry};
+use crate::{Backend, check_new_id};
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 
@@ -91,10 +91,11 @@ pub async fn show(State(backend): State<Backend>, Operator(_): Operator) -> Resu
 pub async fn put(
     State(backend): State<Backend>,
     Operator(_): Operator,
+    Extension(entry): Extension<AuditEntry>,
     headers: HeaderMap,
     Json(document): Json<Document>,
 ) -> Result<Response, Problem> {
-    replace(&backend, "", &headers, document).await
+    replace(&backend, "", &headers, document, entry).await
 }
 
 /// `GET /v1/kitchens/{id}/configuration`: shows the configuration of a single kitchen.
@@ -139,12 +140,13 @@ pub async fn show_for(
 pub async fn put_for(
     State(backend): State<Backend>,
     Operator(_): Operator,
+    Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     headers: HeaderMap,
     Json(document): Json<Document>,
 ) -> Result<Response, Problem> {
     find(&backend, &id).await?;
-    replace(&backend, id.as_str(), &headers, document).await
+    replace(&backend, id.as_str(), &headers, document, entry).await
 }
 
 async fn stored(backend: &Backend, kitchen: &str) -> Result<Response, Problem> {
@@ -157,12 +159,14 @@ async fn replace(
     kitchen: &str,
     headers: &HeaderMap,
     document: Document,
+    entry: AuditEntry,
 ) -> Result<Response, Problem> {
+    document.recipes.keys().try_for_each(check_new_id).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let expected = expected(headers)?;
     let (name, copy, wall) = (kitchen.to_owned(), document.clone(), wall_ms());
     match backend
         .store()
-        .write(move |c| Box::pin(async move { store::put_configuration(c, &name, &copy, expected, wall).await }))
+        .write(move |c| Box::pin(async move { store::put_configuration(c, &name, &copy, expected, entry, wall).await }))
         .await?
     {
         Ok(version) => {

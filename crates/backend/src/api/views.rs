@@ -39,7 +39,7 @@ pub struct OrderView {
     pub promise_in_ms: i64,
     /// Location of the client.
     pub place: Option<Place>,
-    /// Name of the client that placed the order.
+    /// Name of the client that placed the order, or `operator:NAME` for an operator.
     pub client: String,
     /// Increases with every change. Use `?after_revision=` to wait for the next one.
     pub revision: u64,
@@ -185,7 +185,7 @@ impl KitchenView {
             status,
             last_contact_at: (row.contact_wall > 0).then(|| rfc3339(row.contact_wall)),
             report: report.and_then(|report| serde_json::to_value(report).ok()),
-            efficiency_pct: rates.and_then(|(rate, limit)| (rate * 100).checked_div(limit)),
+            efficiency_pct: rates.and_then(|(rate, limit)| rate.saturating_mul(100).checked_div(limit)),
             open_escalations,
             configuration: row.configuration,
             configuration_wanted: wanted,

@@ -6,6 +6,9 @@ use brigade_protocol::Id;
 
 use super::{Error, Store, int, number, text};
 
+/// Value of `kitchen` in the notification that a token was revoked. It is not a valid ID.
+pub const REVOCATION: &str = "!";
+
 impl Store {
     /// Returns the changes after sequence number `after`, oldest first, as (sequence number, kitchen, order).
     pub async fn changes(&self, after: u64) -> Result<Vec<(u64, String, String)>, Error> {

@@ -2,7 +2,7 @@
 
 use sqlx::AnyConnection;
 
-use super::{Error, Store, int, json, number, text, to_json};
+use super::{AuditEntry, Error, Store, add_audit, int, json, number, text, to_json};
 use crate::configuration::Document;
 
 /// A row of the `configurations` table.
@@ -37,6 +37,7 @@ pub async fn put_configuration(
     kitchen: &str,
     document: &Document,
     expected: Option<u64>,
+    entry: AuditEntry,
     wall: u64,
 ) -> Result<Result<u64, u64>, Error> {
     // Lock all rows, so that two documents never get the same version.
@@ -53,5 +54,6 @@ pub async fn put_configuration(
     let query = sqlx::query(sql).bind(kitchen).bind(int(newest + 1)).bind(to_json(document));
     query.execute(&mut *connection).await?;
     super::changes::add_change(connection, if kitchen.is_empty() { "*" } else { kitchen }, "", wall).await?;
+    add_audit(connection, &entry.with_detail(format!("version {}", newest + 1))).await?;
     Ok(Ok(newest + 1))
 }

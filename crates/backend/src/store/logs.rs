@@ -9,7 +9,7 @@ use sqlx::{AnyConnection, AssertSqlSafe};
 use brigade_protocol::Id;
 use brigade_protocol::exchange::LogLine;
 
-use super::{Error, Store, id, int, number, text};
+use super::{AuditEntry, Error, Store, add_audit, id, int, number, text};
 
 /// Filter for log lines, which are returned oldest first.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::IntoParams)]
@@ -96,9 +96,10 @@ impl Store {
         query.fetch_all(&self.read).await?.iter().map(line_of).collect()
     }
 
-    /// Returns the latest escalations, newest first.
+    /// Returns the latest escalations, newest first. The kitchens share the limit evenly, so that one can't displace the others.
     pub async fn escalations(&self, limit: u32) -> Result<Vec<Escalation>, Error> {
-        let sql = "SELECT * FROM escalations ORDER BY seq DESC LIMIT $1";
+        let sql = "SELECT * FROM escalations WHERE seq IN (SELECT seq FROM escalations \
+                   ORDER BY ROW_NUMBER() OVER (PARTITION BY kitchen ORDER BY seq DESC), seq DESC LIMIT $1) ORDER BY seq DESC";
         let rows = sqlx::query(sql).bind(i64::from(limit)).fetch_all(&self.read).await?;
         rows.iter().map(escalation_of).collect()
     }
@@ -157,12 +158,15 @@ pub async fn add_escalation(
 pub async fn acknowledge(
     connection: &mut AnyConnection,
     seq: u64,
-    who: &str,
+    entry: &AuditEntry,
     wall: u64,
 ) -> Result<Option<Escalation>, Error> {
     let sql =
         "UPDATE escalations SET acknowledged_by = $1, acknowledged_wall = $2 WHERE seq = $3 AND acknowledged_by = ''";
-    sqlx::query(sql).bind(who).bind(int(wall)).bind(int(seq)).execute(&mut *connection).await?;
+    let query = sqlx::query(sql).bind(&entry.actor).bind(int(wall)).bind(int(seq));
+    if query.execute(&mut *connection).await?.rows_affected() == 1 {
+        add_audit(connection, entry).await?;
+    }
     let row = sqlx::query("SELECT * FROM escalations WHERE seq = $1").bind(int(seq)).fetch_optional(connection).await?;
     row.as_ref().map(escalation_of).transpose()
 }

@@ -3,10 +3,12 @@
 //! Every write is a job that runs inside a transaction (`Store::write`). Two mechanisms keep the instances consistent: compare-and-set on
 //! revisions, and a lock on the kitchen's row. This module makes no decisions about orders.
 
+mod audit;
 mod changes;
 mod claims;
 mod configurations;
 mod error;
+mod file;
 mod history;
 mod kitchens;
 mod logs;
@@ -21,7 +23,8 @@ use sqlx::{AnyConnection, AnyPool, AssertSqlSafe, Executor, Row, SqlSafeStr};
 
 use super::options::Options;
 
-pub use changes::prune_changes;
+pub use audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
+pub use changes::{REVOCATION, prune_changes};
 pub use claims::{Claim, claim, renew_claims};
 pub use configurations::{StoredConfiguration, put_configuration};
 pub use error::Error;
@@ -31,13 +34,14 @@ pub use kitchens::{
 };
 pub use logs::{Escalation, LogFilter, StoredLine, acknowledge, add_escalation, add_logs, prune_logs};
 pub use orders::{Change, NewOrder, OrderFilter, OrderRow, change_order, insert_order, order_in};
-pub use tokens::{Holder, Role, add_token, new_token, remove_tokens};
+pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, token_in};
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 1] = [("the tables", include_str!("schema.sql"))];
+const MIGRATIONS: [(&str, &str); 2] =
+    [("the tables", include_str!("schema.sql")), ("access control", include_str!("access.sql"))];
 
 /// The database. Clones share its connections.
 #[derive(Clone)]
@@ -65,6 +69,7 @@ impl Store {
             return Ok(Self { read: pool.clone(), write: Write::Pool(pool) });
         }
         let url = with_mode(&options.database);
+        file::make_private(&url).map_err(Error::open)?;
         let one = sqlite_pool(1).connect(&url).await.map_err(Error::open)?;
         migrate(&one, "INTEGER PRIMARY KEY AUTOINCREMENT").await?;
         let read = sqlite_pool(4).connect(&url).await.map_err(Error::open)?;

@@ -19,7 +19,7 @@ pub struct OrderRow {
     pub id: Id,
     /// The client's request.
     pub body: Body,
-    /// Name of the client that placed the order.
+    /// Owner of the order: see `Holder::owner`.
     pub client: String,
     pub standing: Standing,
     /// Reason for the last cancellation, failure or return; empty if none was given.
@@ -40,7 +40,7 @@ pub struct NewOrder {
     pub id: Id,
     /// The client's request.
     pub body: Body,
-    /// Name of the client that placed the order.
+    /// Owner of the order: see `Holder::owner`.
     pub client: String,
     /// Kitchen that the order is assigned to. None if the order has to wait.
     pub kitchen: Option<Id>,
@@ -68,6 +68,8 @@ pub struct Change {
 pub struct OrderFilter {
     /// States to include; empty for all.
     pub states: Vec<State>,
+    /// Only this owner's orders.
+    pub owner: Option<String>,
     /// Only this kitchen's orders.
     pub kitchen: Option<Id>,
     /// Pagination cursor: only orders before this (wall-clock placement time, ID) pair.
@@ -148,9 +150,12 @@ impl Store {
         let kitchen = word(&filter.kitchen);
         // Every variant of the statement uses all parameters, so the bindings are always the same.
         sql += " AND ($1 = '' OR kitchen = $1) AND ($2 = '' OR placed_wall < $3 OR (placed_wall = $3 AND id < $2))";
+        // Without an OR, the database can use the index of owners.
+        sql += if filter.owner.is_some() { " AND client = $5" } else { " AND $5 = ''" };
         sql += " ORDER BY placed_wall DESC, id DESC LIMIT $4";
         let query =
             sqlx::query(AssertSqlSafe(sql)).bind(kitchen).bind(&before).bind(int(wall)).bind(i64::from(filter.limit));
+        let query = query.bind(filter.owner.as_deref().unwrap_or(""));
         query.fetch_all(&self.read).await?.iter().map(order_of).collect()
     }
 }

@@ -1,17 +1,19 @@
-//! Bearer tokens: generated here, shown once, and stored as SHA-256 hashes. A fast hash is sufficient, because a token has 256 random bits.
+//! Stores the hashes of bearer tokens, with their holders and lifetimes.
 
 use serde::{Deserialize, Serialize};
 use sqlx::AnyConnection;
+use sqlx::any::AnyRow;
 
-use brigade_net::secret;
+use brigade_net::clock::wall_ms;
 
-use super::{Error, Store, int, text};
+use super::changes::{REVOCATION, add_change};
+use super::{Error, Store, int, number, text};
 
 /// Access rights of a token.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// May access orders only.
+    /// May access only its own orders.
     Client,
     /// May call the exchange endpoint for one kitchen.
     Kitchen,
@@ -29,7 +31,7 @@ impl Role {
         }
     }
 
-    fn from_word(word: &str) -> Option<Self> {
+    pub(super) fn from_word(word: &str) -> Option<Self> {
         [Self::Client, Self::Kitchen, Self::Operator].into_iter().find(|role| role.as_str() == word)
     }
 }
@@ -42,34 +44,108 @@ pub struct Holder {
     pub name: String,
 }
 
-pub fn new_token() -> String {
-    secret::draw("bg_")
-}
+impl Holder {
+    /// Returns the owner of the orders that this holder places. The prefix keeps an operator's orders from a client with the same name.
+    pub fn owner(&self) -> String {
+        match self.role {
+            Role::Client => self.name.clone(),
+            Role::Kitchen | Role::Operator => format!("{}:{}", self.role.as_str(), self.name),
+        }
+    }
 
-impl Store {
-    /// Returns the holder of a token, or None if the token is unknown.
-    pub async fn holder(&self, token: &str) -> Result<Option<Holder>, Error> {
-        let query = sqlx::query("SELECT role, name FROM tokens WHERE hash = $1").bind(secret::digest(token));
-        let Some(row) = query.fetch_optional(&self.read).await? else { return Ok(None) };
-        let role = text(&row, "role")?;
-        let role = Role::from_word(&role).ok_or_else(|| Error::Content(format!("a token's role is {role:?}")))?;
-        Ok(Some(Holder { role, name: text(&row, "name")? }))
+    /// Returns the owner whose orders this holder may access. None means all orders.
+    pub fn scope(&self) -> Option<String> {
+        (self.role != Role::Operator).then(|| self.owner())
     }
 }
 
-/// Stores the hash of a token. If the token already exists, its holder is left unchanged.
-pub async fn add_token(connection: &mut AnyConnection, token: &str, holder: &Holder, wall: u64) -> Result<(), Error> {
-    let sql =
-        "INSERT INTO tokens (hash, role, name, created_wall) VALUES ($1, $2, $3, $4) ON CONFLICT (hash) DO NOTHING";
-    let query =
-        sqlx::query(sql).bind(secret::digest(token)).bind(holder.role.as_str()).bind(&holder.name).bind(int(wall));
-    query.execute(connection).await?;
+impl std::fmt::Display for Holder {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} {}", self.role.as_str(), self.name)
+    }
+}
+
+/// A row of the `tokens` table.
+#[derive(Clone, Debug)]
+pub struct TokenRow {
+    pub id: String,
+    pub hash: String,
+    pub holder: Holder,
+    /// Wall-clock time when the token was added, in milliseconds since 1970.
+    pub added_wall: u64,
+    /// Empty if an earlier version added the token.
+    pub added_by: String,
+    /// None if the token never expires.
+    pub life_ms: Option<u64>,
+    /// Time of the last use, in hours since 1970.
+    pub used_hour: Option<u64>,
+}
+
+impl TokenRow {
+    pub fn ends_wall(&self) -> Option<u64> {
+        self.life_ms.map(|life_ms| self.added_wall + life_ms)
+    }
+}
+
+fn token_of(row: &AnyRow) -> Result<TokenRow, Error> {
+    let (id, hash, role) = (text(row, "id")?, text(row, "hash")?, text(row, "role")?);
+    let role = Role::from_word(&role).ok_or_else(|| Error::Content(format!("a token's role is {role:?}")))?;
+    Ok(TokenRow {
+        // Earlier versions stored no ID. `token_in` derives the same one.
+        id: if id.is_empty() { hash.chars().take(16).collect() } else { id },
+        hash,
+        holder: Holder { role, name: text(row, "name")? },
+        added_wall: number(row, "created_wall")?,
+        added_by: text(row, "added_by")?,
+        life_ms: Some(number(row, "life_ms")?).filter(|ms| *ms > 0),
+        used_hour: Some(number(row, "used_hour")?).filter(|hour| *hour > 0),
+    })
+}
+
+impl Store {
+    /// Returns the token with this hash, even if it has expired.
+    pub async fn token(&self, hash: &str) -> Result<Option<TokenRow>, Error> {
+        let row = sqlx::query("SELECT * FROM tokens WHERE hash = $1").bind(hash).fetch_optional(&self.read).await?;
+        row.as_ref().map(token_of).transpose()
+    }
+
+    /// Returns all tokens, oldest first.
+    pub async fn tokens(&self) -> Result<Vec<TokenRow>, Error> {
+        let rows = sqlx::query("SELECT * FROM tokens ORDER BY created_wall, id").fetch_all(&self.read).await?;
+        rows.iter().map(token_of).collect()
+    }
+}
+
+/// Reads the token with this ID within a transaction.
+pub async fn token_in(connection: &mut AnyConnection, id: &str) -> Result<Option<TokenRow>, Error> {
+    let sql = "SELECT * FROM tokens WHERE id = $1 OR (id = '' AND substr(hash, 1, 16) = $1)";
+    sqlx::query(sql).bind(id).fetch_optional(connection).await?.as_ref().map(token_of).transpose()
+}
+
+/// Stores a token. Returns false if its ID or hash already exists.
+pub async fn add_token(connection: &mut AnyConnection, new: &TokenRow) -> Result<bool, Error> {
+    let sql = "INSERT INTO tokens (id, hash, role, name, created_wall, added_by, life_ms) \
+               VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT DO NOTHING";
+    let query = sqlx::query(sql).bind(&new.id).bind(&new.hash).bind(new.holder.role.as_str()).bind(&new.holder.name);
+    let query = query.bind(int(new.added_wall)).bind(&new.added_by).bind(int(new.life_ms.unwrap_or(0)));
+    Ok(query.execute(connection).await?.rows_affected() == 1)
+}
+
+pub async fn record_use(connection: &mut AnyConnection, hash: &str, hour: u64) -> Result<(), Error> {
+    let sql = "UPDATE tokens SET used_hour = $1 WHERE hash = $2 AND used_hour < $1";
+    sqlx::query(sql).bind(int(hour)).bind(hash).execute(connection).await?;
     Ok(())
 }
 
-/// Deletes all tokens of a holder. Returns the number of deleted tokens.
-pub async fn remove_tokens(connection: &mut AnyConnection, holder: &Holder) -> Result<u64, Error> {
+/// Deletes a token, and notifies all instances.
+pub async fn remove_token(connection: &mut AnyConnection, hash: &str) -> Result<(), Error> {
+    sqlx::query("DELETE FROM tokens WHERE hash = $1").bind(hash).execute(&mut *connection).await?;
+    add_change(connection, REVOCATION, "", wall_ms()).await
+}
+
+/// Deletes all tokens of a holder.
+pub async fn remove_tokens(connection: &mut AnyConnection, holder: &Holder) -> Result<(), Error> {
     let query = sqlx::query("DELETE FROM tokens WHERE role = $1 AND name = $2");
-    let done = query.bind(holder.role.as_str()).bind(&holder.name).execute(connection).await?;
-    Ok(done.rows_affected())
+    query.bind(holder.role.as_str()).bind(&holder.name).execute(connection).await?;
+    Ok(())
 }

@@ -1,8 +1,10 @@
 //! Tests the main backend over real HTTP, with simulated kitchens. Most tests run against both SQLite and PostgreSQL.
 
+mod audit;
 mod cancelling;
 mod contract;
 mod exchanging;
+mod isolation;
 #[path = "../../../../tests/support/fake_kitchen.rs"]
 mod kitchen;
 mod leases;
@@ -13,4 +15,6 @@ mod postgres;
 mod routes;
 mod states;
 mod support;
+mod tokens;
 mod two_instances;
+mod upgrading;

@@ -90,3 +90,17 @@ fn documentation_lists_every_problem() {
         );
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn client_and_kitchen_tokens_are_forbidden_on_all_other_routes() {
+    let site = Site::open(Kind::Sqlite).await.unwrap();
+    let line = site.first.register("k1").await;
+    let body = serde_json::to_value(line.kitchen.request()).unwrap();
+    for (method, path, _) in operations(&description().document).into_iter().filter(|(_, _, open)| !open) {
+        let body = path.ends_with("/exchange").then_some(&body);
+        assert_eq!(site.first.call(&line.token, method.clone(), &path, body).await.0, 403, "{method} {path}");
+        let is_for_clients = ["/v1/orders", "/v1/quotes", "/v1/menu"].iter().any(|start| path.starts_with(start));
+        let (status, _) = site.first.call(&site.first.client, method.clone(), &path, body).await;
+        assert_eq!(status != 403, is_for_clients && !path.ends_with("/decision"), "{method} {path}");
+    }
+}

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use brigade_backend::store::{Holder, Role};
-use brigade_backend::{Backend, Options};
+use brigade_backend::store::{AuditEntry, Holder, Role};
+use brigade_backend::{Backend, NewToken, Options};
 use brigade_net::tls::Dialer;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
@@ -77,14 +77,25 @@ impl Drop for Instance {
     }
 }
 
+/// Returns the options for an empty database. None if PostgreSQL is not installed.
+pub async fn create_database(kind: Kind, dir: &std::path::Path) -> Option<Options> {
+    let database = match kind {
+        Kind::Sqlite => format!("sqlite://{}", dir.join("brigade.db").display()),
+        Kind::Postgres => tokio::task::spawn_blocking(postgres::fresh).await.unwrap()?,
+    };
+    // `wait_for` polls without pauses.
+    Some(Options { database, requests_per_s: 1_000_000, ..Options::default() })
+}
+
+/// Returns one field of all items on a page.
+pub fn column(page: &Value, field: &str) -> Vec<Value> {
+    page["items"].as_array().unwrap().iter().map(|item| item[field].clone()).collect()
+}
+
 impl Site {
     pub async fn open(kind: Kind) -> Option<Self> {
         let dir = tempfile::tempdir().unwrap();
-        let database = match kind {
-            Kind::Sqlite => format!("sqlite://{}", dir.path().join("brigade.db").display()),
-            Kind::Postgres => tokio::task::spawn_blocking(postgres::fresh).await.unwrap()?,
-        };
-        let options = Options { database, ..Options::default() };
+        let options = create_database(kind, dir.path()).await?;
         let first = Instance::start(options.clone()).await;
         Some(Self { options, first, _dir: dir })
     }
@@ -105,9 +116,11 @@ impl Instance {
         let url = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(serve(listener, backend.router(), Limits::default(), stop.clone()));
         tokio::spawn(backend.clone().run(Dialer::plain(), stop.clone()));
-        let token = |role, name: &str| backend.issue_token(Holder { role, name: name.to_owned() });
-        let operator = token(Role::Operator, "ann").await.unwrap();
-        let client = token(Role::Client, "shop").await.unwrap();
+        let token = |role, name: &str| {
+            backend.issue_token(NewToken::new(Holder { role, name: name.to_owned() }, None), AuditEntry::default())
+        };
+        let operator = token(Role::Operator, "ann").await.unwrap().1.unwrap();
+        let client = token(Role::Client, "shop").await.unwrap().1.unwrap();
         Self {
             backend,
             url,
@@ -124,6 +137,38 @@ impl Instance {
         if let Some(body) = body {
             request = request.json(body);
         }
+        self.send(request).await
+    }
+
+    /// Sends a POST request with an idempotency key.
+    pub async fn create(&self, token: &str, path: &str, key: &str, body: &Value) -> (StatusCode, Value) {
+        let request = self.http.post(format!("{}{path}", self.url)).bearer_auth(token);
+        self.send(request.header("idempotency-key", key).json(body)).await
+    }
+
+    /// Adds a client token, and returns its secret.
+    pub async fn add_client(&self, id: &str, name: &str) -> String {
+        let (status, body) =
+            self.create(&self.operator, "/v1/tokens", id, &json!({ "name": name, "role": "client" })).await;
+        assert_eq!(status, StatusCode::CREATED, "{body}");
+        body["token"].as_str().unwrap().to_owned()
+    }
+
+    pub async fn read(&self, token: &str, path: &str) -> (StatusCode, Value) {
+        self.call(token, Method::GET, path, None).await
+    }
+
+    pub async fn delete(&self, token: &str, path: &str) -> (StatusCode, Value) {
+        self.call(token, Method::DELETE, path, None).await
+    }
+
+    /// Opens an order's event stream. Reading it fails if it has not ended after 30 s.
+    pub async fn follow(&self, token: &str, order: &str) -> reqwest::Response {
+        let request = self.http.get(format!("{}/v1/orders/{order}/events", self.url)).bearer_auth(token);
+        request.timeout(Duration::from_secs(30)).send().await.unwrap()
+    }
+
+    async fn send(&self, request: reqwest::RequestBuilder) -> (StatusCode, Value) {
         let request = request.build().unwrap();
         let (method, path) = (request.method().to_string(), request.url().path().to_owned());
         let response = self.http.execute(request).await.unwrap();

@@ -1,0 +1,105 @@
+//! Identifies callers, and holds their limits. Tokens are never cached, so a revocation takes effect on all instances at once.
+
+use std::time::Duration;
+
+use brigade_net::clock::wall_ms;
+use brigade_web::access::{Bucket, Credential, Gate, Limiter, token};
+
+use super::shares::Shares;
+use super::store::{self, Error, Holder, Role, TokenRow};
+use super::{Backend, Options};
+
+/// Name given to callers that authenticate with `operator_token`.
+const CONFIGURED_OPERATOR: &str = "operator";
+/// Recorded refusals for each token: 60, and then one per minute. Without a limit, one token could fill the disk.
+const REFUSALS: Bucket = Bucket { per_s_milli: 17, burst: 60 };
+/// Maximum number of waiting exchanges for each kitchen. It needs one, but former leaders may have left connections open.
+const EXCHANGES_MAX: usize = 16;
+pub const HOUR_MS: u64 = 3_600_000;
+
+/// The holder of a known token.
+#[derive(Clone, Debug)]
+pub struct Caller {
+    pub holder: Holder,
+    /// None for the token from the configuration.
+    token: Option<TokenRow>,
+    is_weak: bool,
+}
+
+impl Credential for Caller {
+    fn id(&self) -> Option<&str> {
+        self.token.as_ref().map(|token| token.id.as_str())
+    }
+
+    fn ends_wall(&self) -> Option<u64> {
+        self.token.as_ref().and_then(TokenRow::ends_wall)
+    }
+
+    fn is_weak(&self) -> bool {
+        self.is_weak
+    }
+}
+
+impl Caller {
+    /// Returns the token's key in `Limits`. No ID is empty, so the configured token has its own key.
+    pub fn key(&self) -> String {
+        self.id().unwrap_or_default().to_owned()
+    }
+
+    /// Shortens a wait, so that it ends when the token expires.
+    pub fn limit_wait(&self, wait: Duration) -> Duration {
+        self.ends_wall().map_or(wait, |ends| wait.min(Duration::from_millis(ends.saturating_sub(wall_ms()))))
+    }
+}
+
+/// The limits that one instance applies to each token.
+pub struct Limits {
+    pub gate: Gate,
+    pub refusals: Limiter<String>,
+    pub streams: Shares,
+    pub polls: Shares,
+    pub exchanges: Shares,
+}
+
+impl Limits {
+    pub fn new(options: &Options) -> Self {
+        Self {
+            gate: Gate::new(options.requests_per_s, options.failures_per_min),
+            refusals: Limiter::new(REFUSALS),
+            streams: Shares::new(options.streams_per_token),
+            polls: Shares::new(options.streams_per_token),
+            exchanges: Shares::new(EXCHANGES_MAX),
+        }
+    }
+}
+
+impl Backend {
+    /// Returns the holder of a known token. The token may have expired.
+    pub(crate) async fn identify(&self, secret: &str) -> Result<Option<Caller>, Error> {
+        let hash = token::hash(secret);
+        // Always query first, so that a correct guess of the configured token takes as long as a wrong one.
+        let stored = self.store().token(&hash).await?;
+        if self.options().operator_token.as_ref().is_some_and(|own| token::is_same(&token::hash(own), &hash)) {
+            let holder = Holder { role: Role::Operator, name: CONFIGURED_OPERATOR.to_owned() };
+            return Ok(Some(Caller { holder, token: None, is_weak: self.options().has_weak_token() }));
+        }
+        Ok(stored.map(|row| Caller { holder: row.holder.clone(), token: Some(row), is_weak: false }))
+    }
+
+    /// Returns false if the caller's token has expired or been revoked.
+    pub(crate) async fn is_still_valid(&self, caller: &Caller) -> Result<bool, Error> {
+        let Some(token) = &caller.token else { return Ok(true) };
+        Ok(caller.is_unexpired(wall_ms()) && self.store().token(&token.hash).await?.is_some())
+    }
+
+    /// Updates the token's last-used hour, unless it is already current. A failure does not affect the request.
+    pub(crate) async fn record_use(&self, caller: &Caller) {
+        let hour = wall_ms() / HOUR_MS;
+        let Some(token) = caller.token.as_ref().filter(|token| token.used_hour < Some(hour)) else { return };
+        let hash = token.hash.clone();
+        let written = self.store().write(move |c| Box::pin(async move { store::record_use(c, &hash, hour).await }));
+        if let Err(error) = written.await {
+            tracing::debug!(%error, "Failed to record the use of token {}: {error}", token.id);
+        }
+    }
+}

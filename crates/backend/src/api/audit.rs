@@ -1,0 +1,130 @@
+//! Endpoint to search the audit log. The parameters and fields are those of the kitchen's API, so `brigade ctl audit` works with both.
+
+use axum::Json as JsonBody;
+use axum::extract::State;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use brigade_web::timestamp::{Moment, parse_timestamp};
+use brigade_web::{page_limit, rfc3339};
+
+use crate::Backend;
+use crate::store::{AuditEntry, AuditFilter, AuditRow, Role};
+
+use super::extract::{Operator, Query};
+use super::problems::Problem;
+
+/// Query parameters, such as `?actor=ann&object=orders/o1&from=2026-07-01`.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct AuditQuery {
+    /// Only requests by this actor: the name of a token, or the complete `actor` of a record.
+    #[serde(default)]
+    actor: String,
+    /// Only requests for this operation, such as `cancel_order`.
+    #[serde(default)]
+    action: String,
+    /// Only requests about this object, such as `orders/o1`.
+    #[serde(default)]
+    object: String,
+    /// Only requests with this outcome.
+    #[param(inline)]
+    outcome: Option<AuditOutcome>,
+    /// Only requests made at or after this date or time (UTC).
+    #[param(value_type = Option<Moment>, inline)]
+    from: Option<String>,
+    /// Only requests made before this date or time (UTC).
+    #[param(value_type = Option<Moment>, inline)]
+    to: Option<String>,
+    /// Maximum number of records, 1 to 500; the default is 50.
+    #[param(minimum = 1, maximum = 500)]
+    limit: Option<usize>,
+    /// Value of `next` from the previous page.
+    cursor: Option<u64>,
+}
+
+/// Outcome of a request.
+#[derive(Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum AuditOutcome {
+    Done,
+    Refused,
+}
+
+/// A page of the audit log, newest record first.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct AuditPage {
+    /// Records on this page.
+    items: Vec<AuditView>,
+    /// Value of `cursor` for the next page. Null on the last page.
+    next: Option<u64>,
+}
+
+/// An audit record of a successful or attempted change.
+#[derive(Debug, Serialize, ToSchema)]
+struct AuditView {
+    /// Record number. There may be gaps.
+    number: u64,
+    /// Time of the request.
+    at: String,
+    /// Name of the token. If the caller supplied a different name, it is appended after a colon, as in `shop: ann`.
+    actor: String,
+    /// Role of the token. Null for a `brigade backend` command.
+    role: Option<Role>,
+    /// Requested operation, given by its `operationId` in this description.
+    action: String,
+    /// Target of the request, such as `orders/o1`.
+    object: String,
+    /// Human-readable details, such as the owner of a new token.
+    detail: String,
+    /// Reason supplied by the caller, or an empty string.
+    reason: String,
+    /// Outcome of the request.
+    outcome: AuditOutcome,
+    /// Problem type of the refusal. Null if the request was not refused.
+    refusal: Option<String>,
+}
+
+impl AuditView {
+    fn of(row: AuditRow) -> Self {
+        let AuditEntry { name: _, actor, role, action, object, detail, reason, refusal } = row.entry;
+        let refusal = Some(refusal).filter(|refusal| !refusal.is_empty());
+        let outcome = if refusal.is_some() { AuditOutcome::Refused } else { AuditOutcome::Done };
+        Self { number: row.seq, at: rfc3339(row.wall), actor, role, action, object, detail, reason, outcome, refusal }
+    }
+}
+
+/// `GET /v1/audit`: lists successful and attempted changes, newest first.
+///
+/// Records are never deleted. For each token, an instance records 60 refusals, and then one per minute. Retries that change nothing are
+/// not recorded.
+#[utoipa::path(
+    get,
+    path = "/v1/audit",
+    operation_id = "list_audit_records",
+    tag = "access",
+    params(AuditQuery),
+    responses((status = 200, body = AuditPage)),
+)]
+pub async fn list(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+    Query(query): Query<AuditQuery>,
+) -> Result<JsonBody<AuditPage>, Problem> {
+    let limit = page_limit(query.limit, 50, 500)?;
+    let from = parse_timestamp("from", query.from.as_deref())?.unwrap_or(0);
+    let to = parse_timestamp("to", query.to.as_deref())?.unwrap_or(u64::MAX);
+    let filter = AuditFilter {
+        actor: query.actor,
+        action: query.action,
+        object: query.object,
+        is_refused: query.outcome.map(|outcome| outcome == AuditOutcome::Refused),
+        wall: from..to,
+        before: query.cursor.unwrap_or(u64::MAX),
+        limit: limit as u64,
+    };
+    let rows = backend.store().audit(&filter).await?;
+    let next = rows.last().filter(|_| rows.len() == limit).map(|row| row.seq);
+    Ok(JsonBody(AuditPage { items: rows.into_iter().map(AuditView::of).collect(), next }))
+}

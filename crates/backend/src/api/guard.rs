@@ -1,0 +1,83 @@
+//! Middleware that authenticates every request below `/v1/`, and records refused changes in the audit log.
+
+use std::sync::Arc;
+
+use axum::extract::{MatchedPath, Request, State};
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+
+use brigade_web::access::Denial;
+use brigade_web::{Peer, ProblemKind, bearer};
+
+use crate::Backend;
+use crate::access::Caller;
+use crate::store::AuditEntry;
+
+use super::problems::{Kind, Problem};
+use super::requester::{Actions, Word, describe_request};
+
+/// Passes the `Caller` to the handler. For a write request, also passes its `AuditEntry`.
+pub async fn guard(
+    State((backend, actions)): State<(Backend, Arc<Actions>)>,
+    route: MatchedPath,
+    request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    let action = actions.find(request.method(), route.as_str());
+    // A request with an unsupported method has no action. It only returns an error.
+    let Some(action) = action.filter(|_| route.as_str().starts_with("/v1/")) else {
+        return Ok(next.run(request).await);
+    };
+    let (mut parts, body) = request.into_parts();
+    let caller = authenticate(&backend, &parts).await?;
+    parts.extensions.insert(caller.clone());
+    if parts.method.is_safe() {
+        return Ok(next.run(Request::from_parts(parts, body)).await);
+    }
+    let mut entry = describe_request(&caller, action, &mut parts).await;
+    let response = match Word::of_headers(&parts.headers).add_to(&mut entry) {
+        Ok(()) => {
+            parts.extensions.insert(entry.clone());
+            next.run(Request::from_parts(parts, body)).await
+        }
+        Err(problem) => problem.into_response(),
+    };
+    if let Some(kind) = find_refusal(action, &response) {
+        record_refusal(&backend, &caller, AuditEntry { refusal: kind.spec().1.to_owned(), ..entry }).await;
+    }
+    Ok(response)
+}
+
+async fn authenticate(backend: &Backend, parts: &Parts) -> Result<Caller, Problem> {
+    let found = match bearer(&parts.headers) {
+        Some(secret) => backend.identify(secret).await?,
+        None => None,
+    };
+    let (peer, now) = (parts.extensions.get::<Peer>().map(|peer| peer.0.ip()), backend.now());
+    let caller = backend.0.limits.gate.admit(found, peer, now.ms, now.wall)?;
+    backend.record_use(&caller).await;
+    Ok(caller)
+}
+
+/// Fails if the token has expired or been revoked since the request began.
+pub async fn check_again(backend: &Backend, caller: &Caller) -> Result<(), Problem> {
+    if backend.is_still_valid(caller).await? { Ok(()) } else { Err(Denial::Unauthenticated.into()) }
+}
+
+/// Returns the problem if the audit log should record it. Exchanges and quotes are routine, so only forbidden ones are recorded.
+fn find_refusal(action: &str, response: &Response) -> Option<Kind> {
+    let is_routine = matches!(action, "exchange" | "quote_order") && response.status() != StatusCode::FORBIDDEN;
+    response.extensions().get().copied().filter(|_| response.status().is_client_error() && !is_routine)
+}
+
+async fn record_refusal(backend: &Backend, caller: &Caller, entry: AuditEntry) {
+    // Whole seconds, because the limiter rounds each refill down. During a flood, a slow bucket would otherwise never refill.
+    if backend.0.limits.refusals.take(caller.key(), backend.now().ms / 1_000 * 1_000).is_err() {
+        return;
+    }
+    if let Err(error) = backend.store().record(entry).await {
+        tracing::warn!(%error, "Failed to record a refused request in the audit log: {error}");
+    }
+}

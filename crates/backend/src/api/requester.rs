@@ -1,0 +1,96 @@
+//! Describes a request for the audit log. The token proves the caller's name. A person's name and a reason can be added, but are not verified.
+
+use std::collections::HashMap;
+
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, Method};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa::openapi::{OpenApi, PathItem};
+
+use brigade_web::access::token::format_actor;
+
+use crate::access::Caller;
+use crate::input::is_control;
+use crate::store::AuditEntry;
+
+use super::extract::key_of;
+use super::problems::{Kind, Problem};
+
+/// Name and reason to record with a request. Neither may contain control characters.
+#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Word {
+    /// Name of the person making the request, at most 100 characters. It is recorded after the token's name, as in `shop: ann`.
+    #[serde(default)]
+    pub actor: Option<String>,
+    /// Reason, at most 200 characters.
+    #[serde(default)]
+    pub reason: Option<String>,
+}
+
+impl Word {
+    pub fn of_headers(headers: &HeaderMap) -> Self {
+        let read = |name| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
+        Self { actor: read("brigade-actor"), reason: read("brigade-reason") }
+    }
+
+    pub fn add_to(self, entry: &mut AuditEntry) -> Result<(), Problem> {
+        if let Some(actor) = check_text("actor", self.actor, 100)? {
+            entry.actor = format_actor(&entry.name, Some(&actor));
+        }
+        if let Some(reason) = check_text("reason", self.reason, 200)? {
+            entry.reason = reason;
+        }
+        Ok(())
+    }
+}
+
+/// Rejects control characters, and truncates the text. Returns None for a blank text.
+fn check_text(name: &str, text: Option<String>, characters_max: usize) -> Result<Option<String>, Problem> {
+    if text.as_ref().is_some_and(|text| text.contains(is_control)) {
+        return Err(Problem::new(
+            Kind::Invalid,
+            format!("{name} contains a control character: use one line of plain text"),
+        ));
+    }
+    Ok(text.filter(|text| !text.trim().is_empty()).map(|text| text.chars().take(characters_max).collect()))
+}
+
+/// The operations of each route. They come from the OpenAPI description, so a new route is audited automatically.
+pub struct Actions(HashMap<String, PathItem>);
+
+impl Actions {
+    pub fn of(description: OpenApi) -> Self {
+        Self(description.paths.paths.into_iter().collect())
+    }
+
+    /// Returns the operation's ID. Routes with the same effect have the same action.
+    pub fn find(&self, method: &Method, route: &str) -> Option<&str> {
+        let item = self.0.get(route)?;
+        let operation = match *method {
+            Method::GET | Method::HEAD => &item.get,
+            Method::PUT => &item.put,
+            Method::POST => &item.post,
+            Method::DELETE => &item.delete,
+            _ => return None,
+        };
+        Some(match operation.as_ref()?.operation_id.as_deref()? {
+            "place_order_by_key" => "place_order",
+            "withdraw_order" => "cancel_order",
+            action => action,
+        })
+    }
+}
+
+pub async fn describe_request(caller: &Caller, action: &str, parts: &mut Parts) -> AuditEntry {
+    // The ID is decoded, so that percent-encoding can't hide a record from a search.
+    let id = match parts.uri.path() {
+        "/v1/orders" | "/v1/tokens" => key_of(&parts.headers).map(|id| id.to_string()).unwrap_or_default(),
+        _ => brigade_web::extract::id(parts, &()).await.unwrap_or_default(),
+    };
+    let collection = parts.uri.path().split('/').nth(2).unwrap_or_default();
+    let object = if id.is_empty() { collection.to_owned() } else { format!("{collection}/{id}") };
+    let (name, role) = (caller.holder.name.clone(), Some(caller.holder.role));
+    AuditEntry { actor: name.clone(), name, role, action: action.to_owned(), object, ..AuditEntry::default() }
+}

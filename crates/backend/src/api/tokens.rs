@@ -1,0 +1,169 @@
+//! Endpoints to list, add and revoke tokens. The routes and fields are those of the kitchen's API.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json as JsonBody};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use brigade_net::clock::wall_ms;
+use brigade_protocol as protocol;
+use brigade_web::rfc3339;
+
+use crate::access::HOUR_MS;
+use crate::store::{AuditEntry, Holder, Role, TokenRow};
+use crate::{Backend, NewToken};
+
+use super::extract::{Id, Json, Operator, key_of};
+use super::guard::check_again;
+use super::problems::{Kind, Problem};
+
+/// Proxies and browsers must not store a response that contains a secret.
+pub const NO_STORE: [(&str, &str); 1] = [("cache-control", "no-store")];
+
+/// A new token. Its ID is in the `Idempotency-Key` header.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewTokenBody {
+    /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. Client tokens with the same name share their orders.
+    #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$", example = "shop")]
+    name: String,
+    /// Role of the token. Kitchens get their tokens when they are registered.
+    role: NewRole,
+    /// Lifetime of the token, in milliseconds. Default: the token never expires.
+    #[serde(default)]
+    #[schema(minimum = 1_000, maximum = 315_360_000_000_u64)]
+    life_ms: Option<u64>,
+}
+
+/// Role of a new token.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum NewRole {
+    Client,
+    Operator,
+}
+
+/// A token, without its secret.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct TokenView {
+    /// Token ID. It is not secret.
+    id: String,
+    /// Name of the token's owner.
+    name: String,
+    /// Role of the token.
+    role: Role,
+    /// Time when the token was added.
+    added_at: String,
+    /// Name of the person or program that added the token; empty if unknown.
+    added_by: String,
+    /// Time when the token expires. Null if it never expires.
+    ends_at: Option<String>,
+    /// Whether the token has expired.
+    ended: bool,
+    /// Time of the last use, rounded down to the hour. Null if no use has been recorded.
+    last_used: Option<String>,
+}
+
+impl TokenView {
+    fn of(row: TokenRow) -> Self {
+        Self {
+            ends_at: row.ends_wall().map(rfc3339),
+            ended: row.ends_wall().is_some_and(|ends| ends <= wall_ms()),
+            id: row.id,
+            name: row.holder.name,
+            role: row.holder.role,
+            added_at: rfc3339(row.added_wall),
+            added_by: row.added_by,
+            last_used: row.used_hour.map(|hour| rfc3339(hour.saturating_mul(HOUR_MS))),
+        }
+    }
+}
+
+/// All stored tokens. The token from the configuration is not listed.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Tokens {
+    /// Tokens, oldest first.
+    items: Vec<TokenView>,
+}
+
+impl Tokens {
+    pub fn of(rows: Vec<TokenRow>) -> Self {
+        Self { items: rows.into_iter().map(TokenView::of).collect() }
+    }
+}
+
+/// A new token. Its secret is shown only in this response.
+#[derive(Serialize, ToSchema)]
+pub struct AddedView {
+    /// The secret. Null if the token had already been added by an earlier request.
+    token: Option<String>,
+    /// Stored details of the token.
+    #[serde(flatten)]
+    stored: TokenView,
+}
+
+/// `GET /v1/tokens`: lists the tokens, without their secrets.
+#[utoipa::path(
+    get,
+    path = "/v1/tokens",
+    operation_id = "list_tokens",
+    tag = "access",
+    responses((status = 200, body = Tokens)),
+)]
+pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Tokens>, Problem> {
+    Ok(JsonBody(Tokens::of(backend.store().tokens().await?)))
+}
+
+/// `POST /v1/tokens`: adds a token and returns its secret.
+#[utoipa::path(
+    post,
+    path = "/v1/tokens",
+    operation_id = "add_token",
+    tag = "access",
+    params(("Idempotency-Key" = protocol::Id, Header, description = "Token ID, chosen by the caller. Retries must use the same one.")),
+    request_body = NewTokenBody,
+    responses(
+        (status = 201, body = AddedView, description = "The token was added."),
+        (status = 200, body = AddedView, description = "The token already exists."),
+    ),
+    extensions(("x-problems" = json!([Kind::MissingIdempotencyKey, Kind::BadId, Kind::IdempotencyKeyReused]))),
+)]
+pub async fn add(
+    State(backend): State<Backend>,
+    Operator(operator): Operator,
+    Extension(entry): Extension<AuditEntry>,
+    headers: HeaderMap,
+    Json(body): Json<NewTokenBody>,
+) -> Result<Response, Problem> {
+    // A thief could otherwise delay the body until the stolen token has been revoked.
+    check_again(&backend, &operator).await?;
+    let role = match body.role {
+        NewRole::Client => Role::Client,
+        NewRole::Operator => Role::Operator,
+    };
+    let new = NewToken { id: key_of(&headers)?, holder: Holder { role, name: body.name }, life_ms: body.life_ms };
+    let (row, token) = backend.issue_token(new, entry).await?;
+    let status = if token.is_some() { StatusCode::CREATED } else { StatusCode::OK };
+    Ok((status, NO_STORE, JsonBody(AddedView { token, stored: TokenView::of(row) })).into_response())
+}
+
+/// `DELETE /v1/tokens/{id}`: revokes a token, and closes its event streams.
+#[utoipa::path(
+    delete,
+    path = "/v1/tokens/{id}",
+    operation_id = "revoke_token",
+    tag = "access",
+    params(("id" = protocol::Id, Path, description = "Token ID.")),
+    responses((status = 200, body = TokenView)),
+    extensions(("x-problems" = json!([Kind::UnknownToken]))),
+)]
+pub async fn revoke(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<protocol::Id>,
+) -> Result<JsonBody<TokenView>, Problem> {
+    Ok(JsonBody(TokenView::of(backend.revoke_token(&id, entry).await?)))
+}

@@ -1,0 +1,35 @@
+//! Limits the waiting requests of each token, so that one token can't occupy all streams.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+
+use parking_lot::Mutex;
+
+/// Counts the places in use for each key.
+pub struct Shares {
+    places_max: usize,
+    /// The number of strong references is the number of places in use.
+    used: Mutex<HashMap<String, Weak<()>>>,
+}
+
+/// A place in a share. Dropping it frees the place.
+pub type Place = Arc<()>;
+
+impl Shares {
+    pub fn new(places_max: usize) -> Self {
+        Self { places_max, used: Mutex::default() }
+    }
+
+    /// Takes a place. Returns None if the key has used up its share.
+    pub fn take(&self, key: String) -> Option<Place> {
+        let mut used = self.used.lock();
+        // Remove unused keys before the map grows.
+        if used.len() == used.capacity() {
+            used.retain(|_, places| places.strong_count() > 0);
+        }
+        let places = used.entry(key).or_default();
+        let place = places.upgrade().unwrap_or_default();
+        *places = Arc::downgrade(&place);
+        (places.strong_count() <= self.places_max).then_some(place)
+    }
+}

@@ -1,0 +1,109 @@
+//! The audit log. A change and its record are written in the same transaction. Records are never deleted, so no request can displace them.
+
+use sqlx::AnyConnection;
+use sqlx::any::AnyRow;
+
+use brigade_net::clock::wall_ms;
+
+use super::{Error, Role, Store, int, number, text};
+use crate::input::make_printable;
+
+/// Maximum length of each text in a record, in characters.
+const TEXT_MAX: usize = 200;
+
+/// A requested change, as the audit log describes it.
+#[derive(Clone, Debug, Default)]
+pub struct AuditEntry {
+    /// Name of the caller's token.
+    pub name: String,
+    /// `name`, followed by the name that the caller gave, if any.
+    pub actor: String,
+    /// None for a command that accesses the database directly.
+    pub role: Option<Role>,
+    pub action: String,
+    pub object: String,
+    pub detail: String,
+    pub reason: String,
+    /// Why the request was refused; empty if the change was made.
+    pub refusal: String,
+}
+
+impl AuditEntry {
+    /// Describes a `brigade backend` command. The actor's name contains a space, so no new token can have it.
+    pub fn of_command(action: &str, object: String) -> Self {
+        let name = "command line".to_owned();
+        Self { actor: name.clone(), name, action: action.to_owned(), object, ..Self::default() }
+    }
+
+    pub fn with_detail(self, detail: impl ToString) -> Self {
+        Self { detail: detail.to_string(), ..self }
+    }
+}
+
+/// A row of the `audit` table.
+#[derive(Clone, Debug)]
+pub struct AuditRow {
+    pub seq: u64,
+    /// Wall-clock time, in milliseconds since 1970.
+    pub wall: u64,
+    pub entry: AuditEntry,
+}
+
+/// Selects the records for one page. An empty text matches all records.
+#[derive(Clone, Debug)]
+pub struct AuditFilter {
+    pub actor: String,
+    pub action: String,
+    pub object: String,
+    pub is_refused: Option<bool>,
+    pub wall: std::ops::Range<u64>,
+    /// Only records with a lower sequence number.
+    pub before: u64,
+    pub limit: u64,
+}
+
+impl Store {
+    /// Returns one page of records, newest first.
+    pub async fn audit(&self, filter: &AuditFilter) -> Result<Vec<AuditRow>, Error> {
+        let sql = "SELECT * FROM audit WHERE ($1 = '' OR name = $1 OR actor = $1) AND ($2 = '' OR action = $2) \
+                   AND ($3 = '' OR object = $3) AND ($4 < 0 OR ($4 = 1) = (refusal <> '')) \
+                   AND wall >= $5 AND wall < $6 AND seq < $7 ORDER BY seq DESC LIMIT $8";
+        let query = sqlx::query(sql).bind(&filter.actor).bind(&filter.action).bind(&filter.object);
+        let query = query.bind(filter.is_refused.map_or(-1, i64::from));
+        let numbers = [filter.wall.start, filter.wall.end, filter.before, filter.limit];
+        let query = numbers.into_iter().fold(query, |query, number| query.bind(int(number)));
+        query.fetch_all(&self.read).await?.iter().map(record_of).collect()
+    }
+
+    /// Records a request that changes nothing else in the database.
+    pub async fn record(&self, entry: AuditEntry) -> Result<(), Error> {
+        self.write(move |c| Box::pin(async move { add_audit(c, &entry).await })).await
+    }
+}
+
+fn record_of(row: &AnyRow) -> Result<AuditRow, Error> {
+    let entry = AuditEntry {
+        name: text(row, "name")?,
+        actor: text(row, "actor")?,
+        role: Role::from_word(&text(row, "role")?),
+        action: text(row, "action")?,
+        object: text(row, "object")?,
+        detail: text(row, "detail")?,
+        reason: text(row, "reason")?,
+        refusal: text(row, "refusal")?,
+    };
+    Ok(AuditRow { seq: number(row, "seq")?, wall: number(row, "wall")?, entry })
+}
+
+/// Appends a record. Its texts are cleaned here, because the path of a refused request can contain anything.
+pub async fn add_audit(connection: &mut AnyConnection, entry: &AuditEntry) -> Result<(), Error> {
+    let sql = "INSERT INTO audit (wall, role, name, actor, action, object, detail, reason, refusal) \
+               VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+    let AuditEntry { name, actor, role, action, object, detail, reason, refusal } = entry;
+    let mut query = sqlx::query(sql).bind(int(wall_ms())).bind(role.map_or("", Role::as_str));
+    for text in [name, actor, action, object, detail, reason, refusal] {
+        query = query.bind(make_printable(text, TEXT_MAX));
+    }
+    query.execute(connection).await?;
+    Ok(())
+}

@@ -1,0 +1,127 @@
+//! Issues and revokes tokens, for the API and for `brigade backend` commands. Only a token's hash is stored, so it can't be shown again.
+
+use brigade_net::clock::wall_ms;
+use brigade_protocol::Id;
+use brigade_web::access::token;
+
+use super::Backend;
+use super::input::{ReservedId, check_new_id};
+use super::store::{self, AuditEntry, Connection, Error, Holder, OrderFilter, Role, TokenRow};
+
+/// A request for a token.
+#[derive(Clone, Debug)]
+pub struct NewToken {
+    pub id: Id,
+    pub holder: Holder,
+    /// None if the token never expires.
+    pub life_ms: Option<u64>,
+}
+
+/// Why a token was not issued or revoked.
+#[derive(Debug, thiserror::Error)]
+pub enum TokenError {
+    #[error(transparent)]
+    BadId(#[from] ReservedId),
+    #[error(transparent)]
+    Invalid(#[from] token::Invalid),
+    #[error("token {0} already exists with another name, role or lifetime: use a new ID")]
+    Reused(Id),
+    #[error("this token already belongs to someone else: generate a new one")]
+    Taken,
+    #[error("there is no token {0}: list the tokens to find its ID")]
+    Unknown(Id),
+    #[error(transparent)]
+    Store(#[from] Error),
+}
+
+impl NewToken {
+    /// Creates a request with a random ID.
+    pub fn new(holder: Holder, life_ms: Option<u64>) -> Self {
+        let id = format!("{:016x}", rand::random::<u64>()).parse().expect("hexadecimal digits are a valid ID");
+        Self { id, holder, life_ms }
+    }
+
+    fn to_row(&self, secret: &str, entry: &AuditEntry) -> TokenRow {
+        let (id, hash, holder) = (self.id.to_string(), token::hash(secret), self.holder.clone());
+        let (added_wall, added_by) = (wall_ms(), entry.actor.clone());
+        TokenRow { id, hash, holder, added_wall, added_by, life_ms: self.life_ms, used_hour: None }
+    }
+}
+
+impl Backend {
+    /// Issues a token for a client or an operator. Returns its row and its secret. If the request is a retry, there is no secret.
+    pub async fn issue_token(
+        &self,
+        new: NewToken,
+        entry: AuditEntry,
+    ) -> Result<(TokenRow, Option<String>), TokenError> {
+        check_new_id(&new.id)?;
+        token::check_life(new.life_ms)?;
+        self.check_name(&new.holder).await?;
+        let secret = token::draw();
+        let row = new.to_row(&secret, &entry);
+        let stored = self.store().write(move |c| Box::pin(add_once(c, row, entry))).await?;
+        if (&stored.holder, stored.life_ms) != (&new.holder, new.life_ms) {
+            return Err(TokenError::Reused(new.id));
+        }
+        let is_new = stored.hash == token::hash(&secret);
+        Ok((stored, is_new.then_some(secret)))
+    }
+
+    /// Earlier versions accepted any name. A client may keep such a name, because it would otherwise lose its orders.
+    async fn check_name(&self, holder: &Holder) -> Result<(), TokenError> {
+        let Err(invalid) = token::check_name(&holder.name) else { return Ok(()) };
+        let filter = OrderFilter { owner: Some(holder.owner()), limit: 1, ..OrderFilter::default() };
+        let may_keep = holder.role == Role::Client && !holder.name.contains(|c: char| c == ':' || c.is_control());
+        if may_keep && !self.store().orders(&filter).await?.is_empty() { Ok(()) } else { Err(invalid.into()) }
+    }
+
+    /// Revokes a token. All instances reject it immediately, and close its streams when they read the notification.
+    pub async fn revoke_token(&self, id: &Id, entry: AuditEntry) -> Result<TokenRow, TokenError> {
+        let token = id.clone();
+        let removed = self.store().write(move |c| Box::pin(remove(c, token, entry))).await?;
+        removed.ok_or_else(|| TokenError::Unknown(id.clone()))
+    }
+
+    /// Issues a new token for a kitchen and revokes the previous ones.
+    pub async fn renew_token(&self, kitchen: &Id, entry: AuditEntry) -> Result<String, TokenError> {
+        let secret = token::draw();
+        self.set_token(kitchen, &secret, entry).await?;
+        Ok(secret)
+    }
+
+    /// Sets a kitchen's token and revokes the previous ones. Setting the same token again changes nothing.
+    pub async fn set_token(&self, kitchen: &Id, secret: &str, entry: AuditEntry) -> Result<(), TokenError> {
+        let holder = Holder { role: Role::Kitchen, name: kitchen.to_string() };
+        let row = NewToken::new(holder, None).to_row(secret, &entry);
+        match self.identify(secret).await? {
+            Some(known) if known.holder == row.holder => Ok(()),
+            Some(_) => Err(TokenError::Taken),
+            None => Ok(self.store().write(move |c| Box::pin(replace(c, row, entry))).await?),
+        }
+    }
+}
+
+/// Adds a token unless its ID exists. Returns the stored token.
+async fn add_once(connection: &mut Connection, row: TokenRow, entry: AuditEntry) -> Result<TokenRow, Error> {
+    if store::token_in(connection, &row.id).await?.is_none() && store::add_token(connection, &row).await? {
+        store::add_audit(connection, &entry.with_detail(&row.holder)).await?;
+    }
+    store::token_in(connection, &row.id).await?.ok_or(Error::Contention)
+}
+
+async fn remove(connection: &mut Connection, id: Id, entry: AuditEntry) -> Result<Option<TokenRow>, Error> {
+    let Some(row) = store::token_in(connection, id.as_str()).await? else { return Ok(None) };
+    store::remove_token(connection, &row.hash).await?;
+    store::add_audit(connection, &entry.with_detail(&row.holder)).await?;
+    Ok(Some(row))
+}
+
+async fn replace(connection: &mut Connection, row: TokenRow, entry: AuditEntry) -> Result<(), Error> {
+    store::remove_tokens(connection, &row.holder).await?;
+    if !store::add_token(connection, &row).await? {
+        return Err(Error::Contention);
+    }
+    let entry = AuditEntry { action: "renew_kitchen_token".to_owned(), ..entry };
+    store::add_audit(connection, &entry.with_detail(format!("token {}", row.id))).await
+}

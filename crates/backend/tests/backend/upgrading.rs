@@ -1,0 +1,81 @@
+//! Tests opening a database of the first schema version, and the SQLite files.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use brigade_web::access::token::hash;
+use serde_json::json;
+use sqlx::migrate::{Migration, MigrationType, Migrator};
+use sqlx::{AnyPool, AssertSqlSafe, SqlSafeStr};
+
+use super::support::{Instance, Kind, column, create_database};
+
+/// Creates the first schema. Each holder gets one order, whose ID is also the holder's token.
+async fn fill_old_database(url: &str, serial: &str) -> AnyPool {
+    sqlx::any::install_default_drivers();
+    let pool = AnyPool::connect(url).await.unwrap();
+    let schema = AssertSqlSafe(include_str!("../../src/store/schema.sql").replace("{serial}", serial));
+    let first = Migration::new(1, "the tables".into(), MigrationType::Simple, schema.into_sql_str(), false);
+    Migrator::with_migrations(vec![first]).run(&pool).await.unwrap();
+    for (key, role, name) in [("a", "client", "Shop A"), ("..", "client", "b"), ("c", "operator", "operator")] {
+        let token = sqlx::query("INSERT INTO tokens VALUES ($1, $2, $3, 1)");
+        token.bind(hash(key)).bind(role).bind(name).execute(&pool).await.unwrap();
+        let order = sqlx::query("INSERT INTO orders VALUES ($1, $2, $3, 1, 'WAITING', '', 0, 0, '', '', 1, 1, 1)");
+        order.bind(key).bind(r#"{"items":["margherita"]}"#).bind(name).execute(&pool).await.unwrap();
+    }
+    pool
+}
+
+async fn check_upgrade(api: &Instance) {
+    let orders = async |token: &str| column(&api.read(token, "/v1/orders").await.1, "id");
+    assert_eq!(api.read("c", "/v1/orders").await.0, 401, "the stored copy of the configured token is deleted");
+    assert_eq!(orders("a").await, ["a"]);
+    assert_eq!(orders("..").await, [".."]);
+    assert_eq!(orders(&api.operator).await.len(), 3);
+    assert!(orders(&api.add_client("t1", "operator").await).await.is_empty());
+    let id = &hash("a")[..16];
+    assert!(column(&api.get("/v1/tokens").await, "id").contains(&json!(id)));
+    api.delete(&api.operator, &format!("/v1/tokens/{id}")).await;
+    assert_eq!(api.read("a", "/v1/orders").await.0, 401);
+    assert_eq!(orders(&api.add_client("t2", "Shop A").await).await, ["a"]);
+}
+
+fn read_modes(dir: &Path) -> Vec<u32> {
+    dir.read_dir().unwrap().map(|file| file.unwrap().metadata().unwrap().permissions().mode() & 0o777).collect()
+}
+
+#[tokio::test]
+async fn old_sqlite_database_is_migrated_and_made_private() {
+    let dir = tempfile::tempdir().unwrap();
+    let options = create_database(Kind::Sqlite, dir.path()).await.unwrap();
+    fill_old_database(&format!("{}?mode=rwc", options.database), "INTEGER PRIMARY KEY AUTOINCREMENT")
+        .await
+        .close()
+        .await;
+    std::fs::set_permissions(dir.path().join("brigade.db"), PermissionsExt::from_mode(0o644)).unwrap();
+    let api = Instance::start(options).await;
+    check_upgrade(&api).await;
+    assert_eq!(read_modes(dir.path()), [0o600; 3]);
+}
+
+#[tokio::test]
+async fn old_postgres_database_is_migrated() {
+    let Some(options) = create_database(Kind::Postgres, Path::new("")).await else { return };
+    fill_old_database(&options.database, "BIGSERIAL PRIMARY KEY").await.close().await;
+    check_upgrade(&Instance::start(options).await).await;
+}
+
+#[tokio::test]
+async fn new_sqlite_files_are_private() {
+    let dir = tempfile::tempdir().unwrap();
+    let _api = Instance::start(create_database(Kind::Sqlite, dir.path()).await.unwrap()).await;
+    assert_eq!(read_modes(dir.path()), [0o600; 3]);
+}
+
+/// sqlx also accepts older versions, which can corrupt a database in WAL mode.
+#[tokio::test]
+async fn bundled_sqlite_contains_wal_fix() {
+    let pool = sqlx::SqlitePool::connect("sqlite::memory:").await.unwrap();
+    let version: String = sqlx::query_scalar("SELECT sqlite_version()").fetch_one(&pool).await.unwrap();
+    assert!(version.split('.').map(|part| part.parse::<u32>().unwrap()).ge([3, 51, 3]), "{version}");
+}
