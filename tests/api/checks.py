@@ -94,7 +94,7 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     if name == "follow_events" and b"limit is only allowed for polls" in response.content:
         return
     # The schemas do not express these rules, which apply to all IDs and texts.
-    if re.search(r'"\.\.?" is no|control character', response.content.decode().replace('\\"', '"')):
+    if re.search(r'"\.\.?" is no|are not valid IDs|control character', response.content.decode().replace('\\"', '"')):
         return
     assert word not in FORM, f"{word}: {response.content[:300]}"
     is_rule = name in RULES or FRACTION in response.content.decode()

@@ -39,7 +39,6 @@ mod recent;
 mod recipes;
 mod requester;
 mod shares;
-mod timestamp;
 mod tokens;
 pub mod views;
 
@@ -104,7 +103,7 @@ struct Inner {
     /// HTTP client for requests to the leader.
     client: reqwest::Client,
     /// Rate limits for callers.
-    limits: access::Limits,
+    gate: access::Gate,
     /// Token uses that this replica has already recorded.
     recorded_uses: access::RecordedUses,
     /// Permits for request bodies above 64 KiB.
@@ -131,7 +130,8 @@ impl Api {
     pub fn router(sources: Sources) -> Router {
         let (router, _) = routes().split_for_parts();
         let client = forward::client(&sources.dialer);
-        let (limits, recorded_uses) = (access::Limits::new(&sources.access), access::RecordedUses::default());
+        let gate = access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min);
+        let recorded_uses = access::RecordedUses::default();
         let streams = Arc::new(Semaphore::new(STREAMS_MAX));
         let backups = Arc::new(Semaphore::new(backup::BACKUPS_MAX));
         let large_bodies = Arc::new(Semaphore::new(forward::LARGE_BODIES_MAX));
@@ -139,7 +139,7 @@ impl Api {
             sources,
             description: OnceLock::new(),
             client,
-            limits,
+            gate,
             recorded_uses,
             large_bodies,
             backups,
