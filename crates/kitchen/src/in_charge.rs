@@ -110,6 +110,7 @@ impl Kitchen {
                     pizza.bake_end = None;
                 }
                 PizzaState::Prepping | PizzaState::Loading | PizzaState::Unloading => pizza.unmeasured = true,
+                PizzaState::Uncertain if self.meta.rules >= Rules::TIMED_UNLOADS => pizza.unmeasured = true,
                 PizzaState::Queued
                 | PizzaState::Finishing
                 | PizzaState::Finished

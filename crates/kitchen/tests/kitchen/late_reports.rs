@@ -186,3 +186,16 @@ fn loaded_oven_may_wait_briefly_for_its_lease() {
         assert_eq!(discards(&line), expected, "{delay_ms} ms");
     }
 }
+
+#[test]
+fn missing_pizza_gets_bake_start_from_oven_after_unmeasured_downtime() {
+    let mut line = running(Job::Load);
+    line.device("oven1").faults.mute = u32::MAX;
+    line.until_state(S::Uncertain);
+    line.take_charge(false);
+    // The kitchen's clock stood still, so the bake seems to have begun before the load, at time 0.
+    let began_ms = line.now;
+    let ages = Ages { began_ms: Some(began_ms), ended_ms: None, is_measured: true };
+    report(&mut line, "oven1", |r| r.tasks[0].ages = Some(ages));
+    assert_eq!(line.pizza().bake_end, Some(20_000));
+}
