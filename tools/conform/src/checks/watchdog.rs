@@ -86,7 +86,8 @@ pub(super) async fn heat_off_cancels_bake(bench: &mut Bench) -> Result<(), Stop>
     if !bench.is_oven() {
         return skip("this device is not an oven");
     }
-    let (task, _) = bench.start_task(10 * LONG_MS).await?;
+    let limit_ms = bench.facts().action(Action::Bake).map(|bake| bake.max_ms).filter(|ms| *ms > 0);
+    let (task, _) = bench.start_task(limit_ms.unwrap_or(Millis::MAX).min(10 * LONG_MS)).await?;
     let id = bench.instruct(Op::HeatOff(task.lane));
     bench.expect_result(id, CommandResult::Done).await?;
     let st = bench.wait_for_end(&task.attempt).await?;
