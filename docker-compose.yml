@@ -294,7 +294,7 @@ networks:
   monitoring:
 
 volumes:
-  # CA keys, tokens and device keys. Only the service `site` mounts this volume. Back it up.
+  # CA keys, the signing key, tokens and device keys. Only the service `site` mounts this volume. Back it up.
   site:
   controller1:
   controller2:

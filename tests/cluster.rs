@@ -23,6 +23,7 @@ fn node_configs_differ_only_in_node_id() {
     let issued = run(issue);
     assert_eq!(issued.code(), 0, "{}", issued.stderr);
     std::fs::write(dir.path().join("controller-password"), "0123456789abcdef").expect("the directory is writable");
+    std::fs::write(dir.path().join("signing-key"), "01".repeat(32)).expect("the directory is writable");
     for n in 1..=3 {
         let certs = dir.path().join(format!("node-{n}"));
         let here = text(n).replace("/etc/brigade/certs", &certs.to_string_lossy());
@@ -48,8 +49,8 @@ fn compose_kitchen_file_is_valid_for_each_node() {
         let ended = run(command);
         assert_eq!(ended.code(), 0, "{}", ended.stderr);
         let secret = |name: &str| dir.path().join(name);
-        for name in ["admin-token", "controller-password", "kitchen-token"] {
-            std::fs::write(secret(name), "0123456789abcdef0123456789abcdef").expect("the directory is writable");
+        for name in ["admin-token", "controller-password", "kitchen-token", "signing-key"] {
+            std::fs::write(secret(name), "0123456789abcdef".repeat(4)).expect("the directory is writable");
         }
         // Use the directory layout that `first-start` creates, but below the test's directory.
         let text = std::fs::read_to_string(&path).expect("the file exists");
@@ -96,7 +97,7 @@ enum BrokerKind {
 fn broker(kind: BrokerKind, dir: &Path) -> (Process, String) {
     let address = free_address();
     let passwords = dir.join("passwd");
-    for (n, user) in ["controller", "robot1", "robot2"].iter().enumerate() {
+    for (n, user) in ["controller@1", "robot1", "robot2"].iter().enumerate() {
         let mut command = Command::new("mosquitto_passwd");
         command.args(if n == 0 { &["-c", "-b"][..] } else { &["-b"] }).arg(&passwords).args([user, "secret"]);
         assert!(
@@ -121,7 +122,7 @@ fn mosquitto(dir: &Path, address: &str, passwords: &Path) -> Command {
     let (host, port) = address.split_once(':').expect("an address has a port");
     let text = std::fs::read_to_string(file("mosquitto.conf")).expect("the file exists");
     // Leave out the TLS listeners, which `tests/enrol.rs` covers.
-    let common = text.find("allow_anonymous").expect("the example requires authentication");
+    let common = text.find("use_username_as_clientid").expect("the example binds client IDs");
     let text = format!("listener {port} {host}\n{}", &text[common..]);
     let text = text.replace("/etc/mosquitto/brigade.passwd", &passwords.to_string_lossy());
     let text = text.replace("/etc/mosquitto/brigade.acl", &file("mosquitto.acl").to_string_lossy());
@@ -164,7 +165,7 @@ fn assert_device_is_limited_to_its_topics(kind: BrokerKind) {
     let (_broker, url) = broker(kind, dir.path());
     let mut kitchen = Kitchen::open_with(|node| {
         (node.kitchen, node.broker, node.embedded_broker) = ("main-street".to_owned(), url, None);
-        node.more = "broker_user = { name = \"controller\", password = \"secret\" }\n".to_owned();
+        node.more = "broker_user = { password = \"secret\" }\n".to_owned();
     });
     let (robot1, robot2) = (device(&kitchen, "robot1"), device(&kitchen, "robot2"));
     publish_facts(&kitchen, &robot2, "robot1");

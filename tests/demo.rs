@@ -2,11 +2,16 @@
 //!
 //! According to the devices' own record, no pizza may be lost, made twice or burnt.
 
+#[path = "support/patience.rs"]
+mod patience;
 #[path = "support/python.rs"]
 mod python;
 
 use std::process::{Command, Output};
 
+use brigade::device::line::Line;
+use brigade::mqtt::{Client, Error, Event, Options};
+use patience::wait_for;
 use python::Robot;
 use serde_json::Value;
 
@@ -50,6 +55,26 @@ fn leader_crashes_cause_no_loss_or_duplication() {
     assert!(output.status.success());
     let failovers = report["failover_ms"].as_array().map_or(0, Vec::len);
     assert!(failovers > 0, "no leader was killed while orders were open: {report}");
+}
+
+#[test]
+fn closed_demo_refuses_strangers_and_delivers_with_signatures_across_failovers() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    let keep = dir.path().to_string_lossy().into_owned();
+    let demo = std::thread::spawn(move || {
+        run_demo(&["--closed", "--orders", "2", "--pizzas", "2", "--kill-leader-every", "4", "--keep", &keep])
+    });
+    let line = wait_for("the line file", || Line::load(&dir.path().join("line-with-keys.toml")).ok());
+    assert_eq!(line.controller_keys.len(), 1);
+    let runtime = tokio::runtime::Runtime::new().expect("the runtime can be created");
+    for broker in &line.brokers {
+        let connect = async || Client::connect(Options::new(broker, "stranger")).ok()?.events.next().await;
+        let is_refusal = |event: &Event| matches!(event, Event::Ended(Error::Refused { .. }));
+        wait_for("the broker to refuse a stranger", || runtime.block_on(connect()).filter(is_refusal));
+    }
+    let (report, _) = demo.join().expect("the demo prints a report");
+    assert_all_delivered_once(&report, 2, 4);
+    assert!(report["failover_ms"][0].is_number(), "{report}");
 }
 
 #[test]

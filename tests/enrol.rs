@@ -2,13 +2,20 @@
 //! by the enrolment, and the controller and the devices connect over TLS with their new keys. The broker must refuse clients without a key, and
 //! clients with another device's key.
 
+#[path = "enrol/format.rs"]
+mod format;
+#[path = "enrol/keys.rs"]
+mod keys;
 #[path = "support/process.rs"]
 mod process;
+#[path = "enrol/thieves.rs"]
+mod thieves;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use brigade::mqtt::{Client, Event, Options, Publication, Qos};
+use brigade::protocol::signature::{PublicKey, SigningKey};
 use brigade::tls::Dialer;
 use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
@@ -31,13 +38,14 @@ impl Site {
         let text = format!(
             "kitchen = \"k1\"\nnode = 1\ndata_dir = {:?}\nbrokers = [\"mqtts://{}\"]\n\
              nodes = [{{ id = 1, peer = {:?}, api = {:?} }}]\naccess = {{ admin_token_file = {:?} }}\n\
-             broker_user = {{ name = \"controller\", password_file = {:?} }}\n[tls]\ndir = {:?}\n[menu]\nspeed = 60\n",
+             signing_key_file = {:?}\nbroker_user = {{ password_file = {:?} }}\n[tls]\ndir = {:?}\n[menu]\nspeed = 60\n",
             site.path("data"),
             site.broker,
             free_address(),
             site.api,
             site.write("admin-token", "0123456789abcdef0123456789abcdef"),
-            site.path("mosquitto/controller-password"),
+            site.path("mosquitto/nodes/signing-key"),
+            site.path("mosquitto/nodes/password-1"),
             site.path("certs/node-1"),
         );
         let config = site.write("node.toml", &text);
@@ -95,6 +103,29 @@ impl Site {
         let text = std::fs::read_to_string(self.device_file(id)).expect("an enrolled device has a file");
         let line = text.lines().find_map(|line| line.strip_prefix("key = ")).expect("the file contains the key");
         line.trim_matches('"').to_owned()
+    }
+
+    fn public_key(&self) -> PublicKey {
+        self.read("mosquitto/nodes/signing-key").parse::<SigningKey>().expect("the key is valid").public_key()
+    }
+
+    /// Replaces text in the node's configuration.
+    fn configure(&self, from: &str, to: &str) {
+        assert!(self.read("node.toml").contains(from), "{from}");
+        self.write("node.toml", &self.read("node.toml").replace(from, to));
+    }
+
+    /// Enrols node 2, which never runs, and returns its password.
+    fn enrol_second_node(&self) -> String {
+        let both = "nodes = [{ id = 2, peer = \"b:1\", api = \"b:2\" }, ";
+        self.configure("nodes = [", both);
+        self.enrol_successfully(&["--controller"]);
+        self.configure(both, "nodes = [");
+        self.read("mosquitto/nodes/password-2").trim().to_owned()
+    }
+
+    fn wait_for_log(&self, log: &str, text: &str) {
+        wait_for(&format!("{text:?} in {log}"), || self.read(log).contains(text).then_some(()));
     }
 
     /// Starts a broker with the files created by the enrolment.
@@ -200,7 +231,8 @@ impl Site {
     }
 
     fn publish_facts(&self, from: &Client, device: &str) {
-        let facts = json!({ "v": 1, "kind": "oven", "fw": "1", "proto": 1, "lanes": [0], "actions": [] }).to_string();
+        let keys = [self.public_key()];
+        let facts = json!({ "v": 1, "kind": "oven", "fw": "1", "proto": 1, "lanes": [0], "actions": [], "controller_keys": keys }).to_string();
         let publication = Publication::new(format!("brigade/v1/k1/{device}/facts"), facts, Qos::AtLeastOnce);
         // With MQTT 5, the broker reports the refusal. The test checks only what the kitchen receives.
         let _ = self.runtime.block_on(from.publisher.publish_acknowledged(publication));
@@ -249,6 +281,7 @@ fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
     site.enrol_successfully(&["oven1", "--kind", "oven", "--lane", "0,1", "--zone", "line-a"]);
     site.enrol_successfully(&["robot3", "--kind", "robot.after_oven"]);
     site.enrol_successfully(&["camera1", "--kind", "camera", "--stage", "prep"]);
+    site.enrol_successfully(&["spare", "--kind", "oven"]);
     let broker = site.broker(kind);
     let _node = site.start(&["controller", "--config", &site.path("node.toml")], "node.log");
     // Simulated pizzas can't move between processes, so merge the line files of three devices into one and increase the speed. The camera uses
@@ -260,12 +293,12 @@ fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
     let head = &line[0][..line[0].find("[[device]]").expect("the file contains a device")];
     let line = site.write("mosquitto/devices/robot1/line.toml", &format!("{head}speed_pct = 6000\n{devices}"));
     let _line = site.start(&["device", "--line", &line], "line.log");
-    let _camera = site.start(&["device", "--line", &site.device_file("camera1")], "camera.log");
+    let camera = site.start(&["device", "--line", &site.device_file("camera1")], "camera.log");
     wait_for("all four devices to connect", || (site.device_ids().len() == 4).then_some(()));
 
-    let key = site.key("robot1");
-    let robot1 = site.client("another", Some(("robot1", &key)));
-    site.publish_facts(&robot1, "oven9");
+    let key = site.key("spare");
+    let spare = site.client("spare", Some(("spare", &key)));
+    site.publish_facts(&spare, "oven9");
     let placed = wait_for("the order to be accepted", || {
         let placed = site.ctl(&["orders", "place", "--recipe", "margherita", "--id", "a"]);
         (placed.code() == 0).then_some(placed)
@@ -280,14 +313,16 @@ fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
 
     assert!(!site.accepts(&mut site.client("nobody", None)), "a client without a key must be refused");
     assert!(!site.accepts(&mut site.client("robot3", Some(("robot3", &key)))), "another device's key must be refused");
-    let mut before = site.client("camera", Some(("camera1", &site.key("camera1"))));
+    // mosquitto allows only one connection for each user.
+    drop(camera);
+    let mut before = site.client("camera1", Some(("camera1", &site.key("camera1"))));
     assert!(site.accepts(&mut before));
     let old = site.key("camera1");
     site.enrol_successfully(&["camera1", "--kind", "camera", "--stage", "prep", "--rotate"]);
     reload(kind, &broker);
     site.wait_until_ended(&mut before);
-    assert!(!site.accepts(&mut site.client("camera", Some(("camera1", &old)))), "the old key must be refused");
-    let mut now = site.client("camera", Some(("camera1", &site.key("camera1"))));
+    assert!(!site.accepts(&mut site.client("camera1", Some(("camera1", &old)))), "the old key must be refused");
+    let mut now = site.client("camera1", Some(("camera1", &site.key("camera1"))));
     assert!(site.accepts(&mut now), "the new key must be accepted");
     assert_eq!(site.unenrol("camera1").code(), 0);
     reload(kind, &broker);
@@ -316,17 +351,17 @@ fn assert_users_are_limited_to_their_topics(kind: BrokerKind) {
     assert_eq!(health("mqtt").code(), 1, "the broker must not respond without TLS");
     let key = site.key("robot2");
     assert!(!site.accepts(&mut site.client("x", None)), "no credentials");
-    assert!(!site.accepts(&mut site.client("x", Some(("robot2", "")))), "an empty key");
-    assert!(!site.accepts(&mut site.client("x", Some(("robot2", &key[1..])))), "a wrong key");
-    assert!(!site.accepts(&mut site.client("x", Some(("robot1", &key)))), "another device's key");
-    assert!(!site.accepts(&mut site.client("x", Some(("robot9", &key)))), "a user that is not enrolled");
+    assert!(!site.accepts(&mut site.client("robot2", Some(("robot2", "")))), "an empty key");
+    assert!(!site.accepts(&mut site.client("robot2", Some(("robot2", &key[1..])))), "a wrong key");
+    assert!(!site.accepts(&mut site.client("robot1", Some(("robot1", &key)))), "another device's key");
+    assert!(!site.accepts(&mut site.client("robot9", Some(("robot9", &key)))), "a user that is not enrolled");
 
-    let password = site.read("mosquitto/controller-password");
-    let controller = Some(("controller", password.trim()));
-    let mut kitchen = site.subscriber("kitchen", controller, &["+/conn", "+/facts", "+/state", "+/hb", "+/obs"]);
+    let password = site.read("mosquitto/nodes/password-1");
+    let controller = Some(("controller@1", password.trim()));
+    let mut kitchen = site.subscriber("controller@1", controller, &["+/conn", "+/facts", "+/state", "+/hb", "+/obs"]);
     let mut robot1 =
-        site.subscriber("one", Some(("robot1", &site.key("robot1"))), &["robot1/cmd", "all/cmd", "ctl/leader"]);
-    let robot2 = site.subscriber("two", Some(("robot2", &key)), &["robot2/cmd"]);
+        site.subscriber("robot1", Some(("robot1", &site.key("robot1"))), &["robot1/cmd", "all/cmd", "ctl/leader"]);
+    let robot2 = site.subscriber("robot2", Some(("robot2", &key)), &["robot2/cmd"]);
     for foreign in ["robot1/facts", "robot1/cmd", "robot2/cmd", "robot1/lease", "all/cmd", "ctl/leader", "robot9/obs"] {
         site.publish(&robot2, foreign);
     }
@@ -340,8 +375,8 @@ fn assert_users_are_limited_to_their_topics(kind: BrokerKind) {
 
     // Only controllers may publish to `ctl/leader` and to the command topics. A device that subscribes to another device's topics must not
     // receive messages for that device.
-    let mut eavesdropper = site.subscriber("nosy", Some(("robot2", &key)), &["robot1/cmd", "+/cmd", "all/cmd"]);
-    let speaker = site.subscriber("speaker", controller, &[]);
+    let mut eavesdropper = site.subscriber("robot2:nosy", Some(("robot2", &key)), &["robot1/cmd", "+/cmd", "all/cmd"]);
+    let speaker = site.subscriber("controller@1:speaker", controller, &[]);
     for controller_topic in ["robot1/cmd", "ctl/leader", "all/cmd"] {
         site.publish(&speaker, controller_topic);
     }
@@ -357,11 +392,12 @@ fn conformance_kit_works_over_tls() {
     let _broker = site.broker(BrokerKind::Mosquitto);
     let _camera = site.start(&["device", "--line", &site.device_file("camera1")], "camera.log");
     let (broker, ca) = (format!("mqtts://{}", site.broker), site.path("certs/ca.pem"));
-    let password = site.read("mosquitto/controller-password").trim().to_owned();
+    let password = site.read("mosquitto/nodes/password-1").trim().to_owned();
     let judge = |ca: Option<&Path>| {
         let options = brigade_conform::Options {
             broker: broker.clone(),
-            credentials: Some(("controller".to_owned(), password.clone())),
+            signing_key: site.read("mosquitto/nodes/signing-key").parse().ok(),
+            credentials: Some(("controller@1".to_owned(), password.clone())),
             dialer: Dialer::towards([broker.as_str()], ca).expect("the CA can be read"),
             kitchen: "k1".parse().expect("the ID is valid"),
             device: "camera1".parse().expect("the ID is valid"),
@@ -384,7 +420,14 @@ fn enrolling_again_preserves_keys_and_edited_files() {
     for word in ["its key is new", "broker_user.password_file", "restart mosquitto", "devices/robot1"] {
         assert!(first.contains(word), "{word}: {first}");
     }
-    let files = ["brigade.passwd", "brigade.acl", "brigade.conf", "controller-password", "devices/robot1/device.toml"];
+    let files = [
+        "brigade.passwd",
+        "brigade.acl",
+        "brigade.conf",
+        "nodes/password-1",
+        "nodes/signing-key",
+        "devices/robot1/device.toml",
+    ];
     let all = || files.map(|name| site.read(&format!("mosquitto/{name}")));
     let before = all();
     let again = site.enrol_successfully(&["robot1", "--kind", "robot.before_oven"]);
@@ -400,10 +443,10 @@ fn enrolling_again_preserves_keys_and_edited_files() {
     assert!(stays.contains("brigade.acl was edited and is kept") && stays.contains("its key is new"), "{stays}");
     assert_eq!(site.read("mosquitto/brigade.acl"), "# ours\n");
     assert!(!site.read("mosquitto/brigade.passwd").contains(before[0].lines().last().unwrap_or_default()));
-    let controllers = site.read("mosquitto/controller-password");
+    let controllers = site.read("mosquitto/nodes/password-1");
     assert!(site.enrol_successfully(&["--controller"]).contains("its key was kept"));
     site.enrol_successfully(&["--controller", "--rotate"]);
-    assert_ne!(site.read("mosquitto/controller-password"), controllers);
+    assert_ne!(site.read("mosquitto/nodes/password-1"), controllers);
 
     std::fs::remove_dir_all(site.path("mosquitto/devices/oven1")).expect("the directory exists");
     let refused: [(&[&str], &str); 5] = [

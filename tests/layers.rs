@@ -13,6 +13,7 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("pbkdf2", &["crates/broker"]),
     ("sqlx", &["crates/backend"]),
     ("rustls", &["crates/net"]),
+    ("ring", &["crates/protocol"]),
     ("rcgen", &["crates/net"]),
     ("hyper", &["crates/web", "tools/bench"]),
     ("plotters", &["tools/bench"]),

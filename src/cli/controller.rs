@@ -91,12 +91,14 @@ fn summary(config: &Config) -> String {
         0 => "built-in".to_owned(),
         n => format!("{n} recipes from this file"),
     };
+    let key = config.read_signing_key().ok().flatten();
     let lines = [
         ("kitchen", format!("{}, node {} of {}", config.kitchen, config.node, config.nodes.len())),
         ("replicas", replicas.join(", ")),
         ("listens", listens.unwrap_or_default()),
         ("access", access.to_owned()),
         ("brokers", format!("{}{embedded}", config.brokers.join(", "))),
+        ("signing", key.map_or("off".to_owned(), |key| format!("public key {}", key.public_key()))),
         ("data", config.data_dir.display().to_string()),
         ("menu", format!("{menu}, for a new kitchen")),
     ];

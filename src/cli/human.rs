@@ -9,6 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::device::human::{self, PageAccess, Station};
 use crate::device::runtime;
+use crate::protocol::signature::PublicKey;
 use crate::protocol::{DeviceId, Id};
 use crate::tls::{self, Acceptor, Dialer, Identity};
 use crate::{shutdown, telemetry};
@@ -41,6 +42,9 @@ pub struct Args {
     /// The user name is the device ID.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
+    /// Public key that instructions must be signed with; repeatable
+    #[arg(long, value_name = "KEY")]
+    controller_key: Vec<PublicKey>,
     /// CA certificate (PEM) to trust for mqtts
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
@@ -91,6 +95,7 @@ impl Args {
         ensure!(long, "the token is too short: use `openssl rand -hex 32`");
         let mut device = runtime::Options::new(self.kitchen.clone(), self.id.clone(), self.broker.clone());
         device.password = self.key_file.as_deref().map(secret).transpose()?;
+        device.controller_keys = self.controller_key.clone();
         device.dialer = self.ca.as_deref().map(Dialer::trusting).transpose()?.unwrap_or_default();
         let doors = PageAccess { names: self.name.clone(), token: token.as_deref().map(PageAccess::digest) };
         Ok(human::Options {

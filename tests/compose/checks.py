@@ -51,13 +51,14 @@ def check_sandbox(site):
         assert wrote.returncode != 0, f"{name} can write to its root file system"
     reads = {name: docker("exec", site.ids[name], "sh", "-c", "find /run/brigade -type f").stdout.split() for name in ["controller1", site.brokers[0], "line"]}
     assert not [path for paths in reads.values() for path in paths if "ca.key" in path], reads
-    assert not [path for path in reads["line"] + reads[site.brokers[0]] if "token" in path or "peer" in path], reads
+    assert not [path for path in reads["line"] + reads[site.brokers[0]] if "token" in path or "peer" in path or "signing" in path], reads
     return f"sandbox: {len(site.ids)} containers without root, capabilities, new privileges or a writable root file system; all have resource limits"
 
 
 def check_secrets(site):
     """Checks that logs and environment variables contain no secrets. Everyone with access to the Docker socket can read both."""
-    files = ["admin-token", "operator-token", "kitchen-token", "postgres-password", "mosquitto/controller-password"]
+    files = ["admin-token", "operator-token", "kitchen-token", "postgres-password"]
+    files += [f"mosquitto/nodes/{name}" for name in ["signing-key", "password-1", "password-2", "password-3"]]
     secrets = [site.secret(file) for file in files]
     assert all(len(secret) >= 32 for secret in secrets) and len(set(secrets)) == len(secrets)
     logs = site.compose("logs", "--no-color").stdout

@@ -96,6 +96,8 @@ class Robot:
         elif len(payload) <= 4096 and (not retained or what == "ctl/leader"):
             try:
                 message = json.loads(payload)
+                if message["epoch"] >= 2**53:
+                    return
                 if message["epoch"] > self.epoch:
                     self.epoch, self.changed = message["epoch"], True
                     for task in self.tasks.values():

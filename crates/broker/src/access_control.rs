@@ -31,8 +31,8 @@ pub(super) struct AccessControl {
     clients: Mutex<AdmittedClients>,
 }
 
-/// Admitted clients by client ID and user name. The client ID alone is not a sufficient key, because clients choose their own IDs and two
-/// of them may choose the same one.
+/// Admitted clients by client ID and user name. The client ID alone is not a sufficient key, because a node keeps its ID when it
+/// changes its user.
 type AdmittedClients = BTreeMap<(String, String), AdmittedClient>;
 
 struct AdmittedClient {
@@ -120,6 +120,9 @@ impl AccessControl {
         let is_right = std::str::from_utf8(key).is_ok_and(|key| password::is_hash_of(hash, key));
         if !is_right {
             return Err("its key is wrong");
+        }
+        if !super::client_id::belongs_to(&known, client_id, user) {
+            return Err("its client ID does not belong to its user: use KITCHEN.USER, USER or USER:ANYTHING");
         }
         let client = AdmittedClient { hash: hash.clone(), was_away: false };
         // `known` is still locked, so a reload that is waiting for the lock will see this client, and will disconnect it if its key has
@@ -215,7 +218,7 @@ mod tests {
     #[test]
     fn admit_requires_known_user_and_matching_key() {
         let fixture = Fixture::new(&[line("robot1", "one"), line("robot2", "two"), line("a/b", "three")].concat());
-        assert!(fixture.admits("c", Some("robot1"), Some("one")));
+        assert!(fixture.admits("robot1", Some("robot1"), Some("one")));
         let refused = [
             (None, None),
             (None, Some("one")),
@@ -226,7 +229,7 @@ mod tests {
             (Some("a/b"), Some("three")),
         ];
         for (user, key) in refused {
-            assert!(!fixture.admits("c", user, key), "{user:?} {key:?}");
+            assert!(!fixture.admits(user.unwrap_or("c"), user, key), "{user:?} {key:?}");
         }
         assert!(
             fixture.may_publish(Some("robot1"), "k/robot1/facts")
@@ -257,15 +260,15 @@ mod tests {
     #[test]
     fn only_valid_acl_change_disconnects_all_clients() {
         let fixture = Fixture::new(&line("robot1", "one"));
-        assert!(fixture.admits("c", Some("robot1"), Some("one")));
+        assert!(fixture.admits("robot1", Some("robot1"), Some("one")));
         fixture.write("acl", "pattern deny k/%u/facts\n");
         assert!(fixture.access_control.reload().is_empty() && fixture.may_publish(Some("robot1"), "k/robot1/facts"));
         fixture.write("passwd", "robot1:secret\n");
         fixture.write("acl", RULES);
-        assert!(fixture.access_control.reload().is_empty() && fixture.admits("c", Some("robot1"), Some("one")));
+        assert!(fixture.access_control.reload().is_empty() && fixture.admits("robot1", Some("robot1"), Some("one")));
         fixture.write("passwd", &line("robot1", "one"));
         fixture.write("acl", "pattern read k/%u/cmd\n");
-        assert_eq!(fixture.access_control.reload(), ["c"]);
+        assert_eq!(fixture.access_control.reload(), ["robot1"]);
         assert!(!fixture.may_publish(Some("robot1"), "k/robot1/facts"));
     }
 
@@ -273,12 +276,12 @@ mod tests {
     fn offline_client_is_evicted_after_two_checks() {
         let fixture = Fixture::new(&line("robot1", "one"));
         let clients = || fixture.access_control.admitted_clients().len();
-        for client_id in ["connected", "gone"] {
+        for client_id in ["robot1:connected", "robot1:gone"] {
             assert!(fixture.admits(client_id, Some("robot1"), Some("one")));
         }
-        fixture.access_control.forget_all_but(&["connected".to_owned()]);
+        fixture.access_control.forget_all_but(&["robot1:connected".to_owned()]);
         assert_eq!(clients(), 2);
-        fixture.access_control.forget_all_but(&["connected".to_owned()]);
+        fixture.access_control.forget_all_but(&["robot1:connected".to_owned()]);
         assert_eq!(clients(), 1);
     }
 }

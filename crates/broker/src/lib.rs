@@ -6,6 +6,7 @@
 
 mod access;
 mod access_control;
+mod client_id;
 mod front;
 pub mod password;
 mod rules;

@@ -140,16 +140,16 @@ mod tests {
     fn only_controllers_are_allowed_to_publish_commands() {
         let rules = Rules::parse(EXAMPLE).unwrap();
         for leaf in ["cmd", "lease"] {
-            assert!(rules.may_write("controller", &topic(&format!("robot1/{leaf}"))));
+            assert!(rules.may_write("controller@1", &topic(&format!("robot1/{leaf}"))));
             assert!(!rules.may_write("robot1", &topic(&format!("robot1/{leaf}"))));
         }
         assert!(
-            rules.may_write("controller", &topic("all/cmd")) && rules.may_write("controller", &topic("ctl/leader"))
+            rules.may_write("controller@1", &topic("all/cmd")) && rules.may_write("controller@1", &topic("ctl/leader"))
         );
         assert!(
-            rules.may_read("controller", &topic("+/facts")) && rules.may_read("controller", &topic("robot1/facts"))
+            rules.may_read("controller@1", &topic("+/facts")) && rules.may_read("controller@1", &topic("robot1/facts"))
         );
-        assert!(!rules.may_read("controller", &topic("+/cmd")) && !rules.may_read("controller", &topic("+/#")));
+        assert!(!rules.may_read("controller@1", &topic("+/cmd")) && !rules.may_read("controller@1", &topic("+/#")));
     }
 
     #[test]

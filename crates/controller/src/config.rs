@@ -11,6 +11,7 @@ mod broker_user;
 mod check;
 mod embedded_access;
 pub mod error;
+mod signing;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -83,6 +84,12 @@ pub struct Config {
     /// User name and password for the brokers.
     #[serde(default)]
     pub broker_user: Option<BrokerUser>,
+    /// File with the private key that signs all messages to devices. None: messages are not signed.
+    #[serde(default)]
+    pub signing_key_file: Option<PathBuf>,
+    /// Allows new devices that don't verify signatures. Any broker, and anyone with a node's broker password, can move them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_unsigned_devices: bool,
     /// Upper bits of every epoch. Devices reject epochs below the highest they have seen, so increase this number after
     /// a restore, or when a new cluster takes over existing devices.
     #[serde(default = "one")]
@@ -313,7 +320,9 @@ impl Config {
             node: self.node,
             incarnation: self.incarnation,
             brokers: self.brokers.clone(),
-            credentials: self.broker_user.as_ref().map(BrokerUser::credentials),
+            credentials: self.broker_user.as_ref().map(|user| user.credentials(self.node)),
+            signing_key: None,
+            allow_unsigned_devices: self.allow_unsigned_devices,
             broker_dialer: Dialer::plain(),
             peer_dialer: Dialer::plain(),
             quorum_lease_ms: self.raft.election_min_ms,

@@ -41,6 +41,7 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let (_, api_address) = config.listen_addresses()?;
     let access = config.access_options()?;
+    let signing_key = config.read_signing_key()?;
     config.unsafe_notes().iter().for_each(|note| warn!("{note}"));
     let _own = claim(&config.data_dir)?;
     let Opened { tls, broker, peers, api, chronicle, node } = open(&config).await?;
@@ -79,7 +80,8 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     if let Some(backup) = config.backup.clone() {
         services.spawn(backups::run(node.clone(), backup, services.stop.clone()));
     }
-    let options = leader::Options { broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
+    let options =
+        leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
     let leading = tokio::spawn(leader::run(Arc::new(options), node.clone(), recorder, status, requests, stop.clone()));
     info!("Node {} of kitchen {} is listening on {api_address}", config.node, config.kitchen);
 

@@ -6,6 +6,8 @@
 mod firmware;
 pub mod runtime;
 pub mod session;
+mod verifier;
 
 pub use firmware::{Device, DeviceEvent, End, Status};
 pub use session::{Notice, Output, Session};
+pub use verifier::Verifier;

@@ -10,10 +10,12 @@ use tracing::{debug, info, warn};
 
 use super::firmware::Device;
 use super::session::{Output, Session};
+use super::verifier::Verifier;
 use brigade_mqtt::{self as mqtt, Client, Event, Publication, Qos};
 use brigade_net::clock;
 use brigade_net::tls::Dialer;
-use brigade_protocol::{Conn, DeviceId, Id, Leaf, Message, Millis, Topic, device_filters};
+use brigade_protocol::signature::{PublicKey, Rejection};
+use brigade_protocol::{Conn, DeviceId, Facts, Id, Leaf, Message, Millis, Topic, device_filters};
 
 /// Maximum interval between two polls of the device.
 const POLL_MS: Millis = 20;
@@ -23,16 +25,20 @@ const BACK_OFF_MS_MAX: Millis = 1_000;
 const BROKERS_MAX: usize = 16;
 /// Timeout for publishing the offline message and closing the connection.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
+/// Minimum interval between warnings about rejected messages, so that an attacker can't flood the log.
+const WARNING_INTERVAL_MS: Millis = 60_000;
 
 /// Configuration of a `Runtime`.
 pub struct Options {
     pub kitchen: Id,
     /// ID of the device, which is also its MQTT user name and part of its client ID.
     pub device: DeviceId,
-    /// Broker URLs, in order of preference.
+    /// Broker URLs, in order of preference. If any of them uses TLS, the device never connects without TLS.
     pub brokers: Vec<String>,
     /// Password, for brokers that require one.
     pub password: Option<String>,
+    /// Public keys of the kitchen's controllers. If empty, the device obeys unsigned messages.
+    pub controller_keys: Vec<PublicKey>,
     /// TLS settings, for brokers that use TLS.
     pub dialer: Dialer,
     /// Boot ID, chosen at random at power-up.
@@ -42,10 +48,37 @@ pub struct Options {
 }
 
 impl Options {
-    /// Returns options with a random boot ID, no password, no TLS and no simulated faults.
+    /// Returns options with a random boot ID, no password, no keys, no TLS and no simulated faults.
     pub fn new(kitchen: Id, device: DeviceId, brokers: Vec<String>) -> Self {
-        Self { kitchen, device, brokers, password: None, dialer: Dialer::plain(), boot: rand::random(), wire: None }
+        Self {
+            kitchen,
+            device,
+            brokers,
+            password: None,
+            controller_keys: Vec::new(),
+            dialer: Dialer::plain(),
+            boot: rand::random(),
+            wire: None,
+        }
     }
+
+    fn log_unsafe_settings(&self) {
+        let device = &self.device;
+        if self.password.is_some() && self.controller_keys.is_empty() {
+            warn!(device.id = %device, "UNSAFE: device {device} has no controller keys, so it obeys unsigned instructions");
+        }
+        if self.requires_tls() && !self.brokers.iter().all(|url| uses_tls(url)) {
+            warn!(device.id = %device, "Device {device} has an mqtts:// broker, so it ignores its mqtt:// brokers");
+        }
+    }
+
+    fn requires_tls(&self) -> bool {
+        self.brokers.iter().any(|url| uses_tls(url))
+    }
+}
+
+fn uses_tls(url: &str) -> bool {
+    url.starts_with("mqtts://")
 }
 
 /// Fault injection for the link between a session and its broker.
@@ -68,6 +101,11 @@ pub struct Runtime<D> {
     link: Link,
     /// Index of the broker in use.
     broker: usize,
+    requires_tls: bool,
+    /// Topics that the device subscribes to.
+    topics: Vec<String>,
+    verifier: Option<Verifier>,
+    next_warning_at: Millis,
 }
 
 enum Link {
@@ -77,10 +115,16 @@ enum Link {
 
 impl<D: Device> Runtime<D> {
     /// Creates the runtime for a device that has just powered up.
-    pub fn new(mut device: D, options: Options) -> Self {
+    pub fn new(mut device: D, mut options: Options) -> Self {
         let now = clock::boottime_ms();
-        let session = Session::new(now, options.boot, device.facts(), device.status(now));
-        Self { device, session, options, link: Link::Down { retry_at: now }, broker: 0 }
+        options.log_unsafe_settings();
+        let requires_tls = options.requires_tls();
+        options.brokers.retain(|url| uses_tls(url) || !requires_tls);
+        let controller_keys = options.controller_keys.clone();
+        let verifier = (!controller_keys.is_empty()).then(|| Verifier::new(controller_keys.clone()));
+        let session = Session::new(now, options.boot, Facts { controller_keys, ..device.facts() }, device.status(now));
+        let (link, topics) = (Link::Down { retry_at: now }, device_filters(&options.kitchen, &options.device));
+        Self { device, session, options, link, broker: 0, requires_tls, topics, verifier, next_warning_at: 0 }
     }
 
     /// Runs until `stop` is cancelled, then announces the disconnect and closes the connection. Returns the device.
@@ -126,7 +170,7 @@ impl<D: Device> Runtime<D> {
             let is_lease = filter.ends_with(Leaf::Lease.as_str());
             (filter, if is_lease { Qos::AtMostOnce } else { Qos::AtLeastOnce })
         };
-        options.subscriptions = device_filters(kitchen, device).into_iter().map(quality).collect();
+        options.subscriptions = self.topics.iter().cloned().map(quality).collect();
         options
     }
 
@@ -139,19 +183,35 @@ impl<D: Device> Runtime<D> {
                 let outputs = self.session.connected(now);
                 self.apply(now, outputs);
             }
-            Some(Event::Message(message)) if self.can_receive() => {
-                if let Ok((_, topic)) = Topic::parse(message.topic()) {
-                    let (leaf, is_retained) = (topic.leaf(), message.is_retained());
-                    let outputs = self.session.receive_bytes(now, leaf, is_retained, message.payload());
-                    self.apply(now, outputs);
-                }
-            }
+            Some(Event::Message(message)) if self.can_receive() => self.receive_message(now, &message),
             Some(Event::Message(_)) => {}
             Some(Event::Ended(error)) => {
                 info!(device.id = %self.options.device, %error, "Device {} lost the connection to its broker", self.options.device);
                 self.switch_broker(now);
             }
             None => self.switch_broker(now),
+        }
+    }
+
+    fn receive_message(&mut self, now: Millis, message: &mqtt::Message) {
+        let (name, payload) = (message.topic(), message.payload());
+        // A broker could deliver a correctly signed message for another device or kitchen.
+        let is_ours = self.topics.iter().any(|topic| topic == name);
+        let Some((_, topic)) = Topic::parse(name).ok().filter(|_| is_ours) else { return };
+        if let Some(verifier) = &mut self.verifier
+            && let Err(rejection) = verifier.check_message(self.session.fence(), name, topic.leaf(), payload)
+        {
+            return self.log_rejection(now, name, rejection);
+        }
+        let outputs = self.session.receive_bytes(now, topic.leaf(), message.is_retained(), payload);
+        self.apply(now, outputs);
+    }
+
+    fn log_rejection(&mut self, now: Millis, topic: &str, rejection: Rejection) {
+        if now >= self.next_warning_at {
+            self.next_warning_at = now + WARNING_INTERVAL_MS;
+            let device = &self.options.device;
+            warn!(device.id = %device, "Device {device} ignored a message on {topic}: {rejection}. This is logged at most once a minute");
         }
     }
 
@@ -212,6 +272,9 @@ impl<D: Device> Runtime<D> {
 
     fn update_brokers(&mut self, brokers: Vec<String>) {
         for broker in brokers {
+            if self.requires_tls && !uses_tls(&broker) {
+                continue;
+            }
             if !self.options.brokers.contains(&broker) && self.options.brokers.len() < BROKERS_MAX {
                 self.options.brokers.push(broker);
             }

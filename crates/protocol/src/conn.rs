@@ -1,5 +1,5 @@
-//! Presence messages: `conn` reports whether a device is connected, and `ctl/leader` announces the node in charge. Both are retained, and
-//! both also serve as MQTT will messages.
+//! Presence messages: `conn` reports whether a device is connected, and `ctl/leader` announces the node in charge. Both are retained.
+//! `conn` is also a device's MQTT will message. Controllers have no will.
 
 use serde::{Deserialize, Serialize};
 

@@ -85,7 +85,20 @@ fn facts(kind: DeviceKind, actions: Vec<ActionFacts>, stages: Vec<Id>) -> Messag
     let model = Some("ACME P-2".to_owned());
     let zone = Some(id("line-a"));
     let (fw, hb_ms, orphan_ms) = ("2.4.1".to_owned(), HEARTBEAT_MS, ORPHAN_MS);
-    Facts { kind, model, fw, proto: 1, zone, lanes: vec![0], actions, hb_ms, orphan_ms, stages }.into()
+    Facts {
+        kind,
+        model,
+        fw,
+        proto: 1,
+        zone,
+        lanes: vec![0],
+        actions,
+        hb_ms,
+        orphan_ms,
+        stages,
+        controller_keys: Vec::new(),
+    }
+    .into()
 }
 
 fn state() -> State {

@@ -32,6 +32,9 @@ pub struct Facts {
     /// Cameras: stages that the camera can inspect (`prep`, `bake`, `finish`).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stages: Vec<Id>,
+    /// Public keys that the device verifies signatures with. Empty if the device obeys unsigned messages.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub controller_keys: Vec<super::signature::PublicKey>,
 }
 
 fn hb_ms_default() -> Millis {

@@ -14,6 +14,7 @@ mod lease;
 mod observation;
 mod params;
 mod payload;
+pub mod signature;
 mod state;
 mod topic;
 
@@ -36,6 +37,9 @@ pub use brigade_types::{
 
 /// Protocol version, sent in every `v` field.
 pub const VERSION: u8 = 1;
+
+/// Highest epoch that any incarnation can reach. Devices ignore higher epochs, because no controller could supersede them.
+pub const EPOCH_MAX: Epoch = Epoch((1 << 53) - 1);
 
 /// Duration of a start lease, in milliseconds. The device and the controller both rely on it.
 pub const LEASE_MS: Millis = 3_000;

@@ -4,7 +4,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::{AllCmd, Cmd, Conn, Error, Facts, Heartbeat, Leader, Leaf, Lease, Observation, State, VERSION};
-use brigade_types::InstructionId;
+use brigade_types::{Epoch, InstructionId};
 
 /// A payload type, with its topic and size limit.
 pub trait Payload: Serialize + DeserializeOwned {
@@ -72,6 +72,19 @@ payloads! {
     Cmd: Cmd, 4_096;
     AllCmd: AllCmd, 4_096;
     Leader: Leader, 4_096;
+}
+
+impl Message {
+    /// Returns the epoch of a message from a controller, or None for a message from a device.
+    pub fn epoch(&self) -> Option<Epoch> {
+        match self {
+            Self::Lease(Lease { epoch, .. })
+            | Self::Cmd(Cmd { epoch, .. })
+            | Self::AllCmd(AllCmd { epoch, .. })
+            | Self::Leader(Leader { epoch, .. }) => Some(*epoch),
+            Self::Conn(_) | Self::Facts(_) | Self::State(_) | Self::Heartbeat(_) | Self::Observation(_) => None,
+        }
+    }
 }
 
 #[derive(Serialize)]

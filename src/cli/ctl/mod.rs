@@ -29,6 +29,8 @@ pub mod token;
 mod tokens;
 mod top;
 
+pub(super) use enrol::{passwords::Passwords, rules::rules as broker_rules};
+
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

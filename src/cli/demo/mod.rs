@@ -47,10 +47,10 @@ pub struct Args {
     /// The killed node restarts a second later.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(2..=3_600))]
     kill_leader_every: Option<u64>,
-    /// Require API tokens, as in production
+    /// Require API tokens, broker passwords and signed instructions, as in production
     ///
     /// The admin token is written to a file.
-    #[arg(long, conflicts_with = "kitchens")]
+    #[arg(long, conflicts_with_all = ["kitchens", "broker"])]
     closed: bool,
     /// Use this broker instead of the replicas' embedded brokers
     #[arg(long, value_name = "URL")]

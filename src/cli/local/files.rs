@@ -39,9 +39,11 @@ pub struct Plan {
     pub backend: Option<BackendConfig>,
     /// Initial settings of the kitchen.
     pub settings: Settings,
-    /// Whether the API requires tokens, as at a real site. If true, the admin token is stored in a file. If false, every user of this
-    /// machine has full access.
+    /// Whether the API requires tokens and the embedded brokers require passwords, as at a real site. If true, the admin token is stored
+    /// in a file. If false, every user of this machine has full access.
     pub closed: bool,
+    /// Whether messages to devices are signed even if the kitchen is not closed.
+    pub signed: bool,
 }
 
 /// Files and addresses of a kitchen.
@@ -87,15 +89,19 @@ impl Site {
         let name = if plan.name.is_empty() { KITCHEN.to_owned() } else { plan.name.clone() };
         let (line, backend, token) = (plan.line.clone(), plan.backend.clone(), plan.closed.then(access::draw));
         let (speed, settings) = (plan.speed, plan.settings.clone());
-        let site = Self { dir, temporary, _claim: claim, nodes, brokers, line, speed, name, backend, settings, token };
+        let mut site =
+            Self { dir, temporary, _claim: claim, nodes, brokers, line, speed, name, backend, settings, token };
         if let Some(token) = &site.token {
             let path = site.admin_token();
             files::replace(&path, token, files::PRIVATE).with_context(|| format!("can't write {}", path.display()))?;
         }
-        for n in 1..=NODES {
-            let embedded_broker = plan.brokers.is_empty().then(|| embedded[n as usize - 1]);
-            let config = site.config(n, embedded_broker);
-            write(&site.node_config(n), &toml::to_string(&config)?)?;
+        let configure = |n: u64| site.config(n, plan.brokers.is_empty().then(|| embedded[n as usize - 1]));
+        let mut configs: Vec<Config> = (1..=NODES).map(configure).collect();
+        if plan.closed || plan.signed {
+            site.line = Some(super::keys::secure_kitchen(&site.dir, &mut configs, plan.line.as_deref(), plan.closed)?);
+        }
+        for config in configs {
+            write(&site.node_config(config.node), &toml::to_string(&config)?)?;
         }
         Ok(site)
     }
@@ -112,6 +118,8 @@ impl Site {
             embedded_broker,
             embedded_broker_access: None,
             broker_user: None,
+            signing_key_file: None,
+            allow_unsigned_devices: false,
             peers_trust_network: false,
             tls: None,
             bake_ms_max: BAKE_MS_MAX,

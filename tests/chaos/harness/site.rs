@@ -111,6 +111,8 @@ impl Site {
             embedded_broker,
             embedded_broker_access: None,
             broker_user: None,
+            signing_key_file: None,
+            allow_unsigned_devices: false,
             peers_trust_network: true,
             tls: None,
             bake_ms_max: BAKE_MS_MAX,

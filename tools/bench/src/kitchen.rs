@@ -21,11 +21,6 @@ pub(super) struct RunningKitchen {
 }
 
 impl RunningKitchen {
-    /// Starts a kitchen with the given speed factor and number of brokers.
-    pub(super) async fn start(speed: u64, brokers: usize, stop: &CancellationToken) -> Result<Self> {
-        Self::start_with(Plan { speed, ..Plan::default() }, brokers, stop).await
-    }
-
     /// Starts a kitchen that never refuses an order for lack of capacity, to measure how fast it accepts orders. It runs at four times
     /// real-time speed. Otherwise, the backlog from a few seconds of load could exceed the largest allowed `admit_late_ms`.
     pub(super) async fn start_without_admission(stop: &CancellationToken) -> Result<Self> {

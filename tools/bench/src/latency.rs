@@ -16,10 +16,12 @@ use super::http1::Connection;
 use super::intake::ORDER;
 use super::kitchen::RunningKitchen;
 use super::listener::{BrokerListener, MessageContent, ReceivedMessage};
+use brigade::cli::local::Plan;
 use brigade_protocol::{Attempt, Op};
 
-/// Speed relative to real time. A pizza that normally takes minutes is ready in less than a second.
-const SPEED: u64 = 500;
+/// Speed relative to real time. A pizza that normally takes minutes is ready in less than a second. A debug build would burn pizzas
+/// at that speed.
+const SPEED: u64 = if cfg!(debug_assertions) { 100 } else { 500 };
 /// Number of warm-up orders, which are not measured. They open connections and fill caches.
 const WARM_UP: u32 = 5;
 /// Timeout for each stage of an order.
@@ -53,8 +55,8 @@ struct Samples {
 }
 
 /// Places `orders` orders one at a time, and measures their latencies.
-pub(super) async fn measure(orders: u32, stop: &CancellationToken) -> Result<Figures> {
-    let open = RunningKitchen::start(SPEED, 1, stop).await?;
+pub(super) async fn measure(orders: u32, signed: bool, stop: &CancellationToken) -> Result<Figures> {
+    let open = RunningKitchen::start_with(Plan { speed: SPEED, signed, ..Plan::default() }, 1, stop).await?;
     let brokers: Vec<String> = open.brokers.iter().map(super::broker::Broker::url).collect();
     let mut watch = Watch {
         broker_listener: BrokerListener::at(&brokers, open.site.name()).await?,

@@ -27,6 +27,7 @@ mod process;
 mod raw;
 mod rivals;
 mod rows;
+mod signatures;
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -64,7 +65,7 @@ enum Part {
 /// Benchmark selection and options.
 #[derive(clap::Args, Clone, Debug)]
 struct Args {
-    /// Benchmarks to run; `raw` is always included [default: all except `memory` and `backend`]
+    /// Benchmarks to run; `raw` is always included [default: all except `memory`, `backend` and `signed`]
     #[arg(value_enum)]
     what: Vec<What>,
     /// Number of trials per failover scenario; etcd runs a fifth as many, but at least five
@@ -114,6 +115,10 @@ enum What {
     Memory,
     /// The main backend with 10, 100 and 1,000 kitchens
     Backend,
+    /// Time to sign and to verify one instruction
+    Signature,
+    /// Latency and failover, with and without signatures
+    Signed,
 }
 
 /// All results of a run.
@@ -139,6 +144,10 @@ struct Figures {
     memory: Option<memory::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     backend: Option<backend::Figures>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    signature: Option<signatures::Cost>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    signed: Option<signatures::Comparison>,
     /// Groups that could not be measured, with the reason.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     failed: BTreeMap<&'static str, String>,
@@ -202,7 +211,7 @@ async fn run(args: Args) -> Result<()> {
 
 impl Args {
     fn wants(&self, what: What) -> bool {
-        let is_default = self.what.is_empty() && !matches!(what, What::Memory | What::Backend);
+        let is_default = self.what.is_empty() && !matches!(what, What::Memory | What::Backend | What::Signed);
         self.what.contains(&what) || is_default
     }
 }
@@ -224,14 +233,20 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
     let figures = Figures {
         bare: groups.measure(What::Bare, "the bare log", bare::measure(span)).await,
         intake: groups.measure(What::Intake, "orders", intake::measure(span, stop)).await,
-        latency: groups.measure(What::Latency, "one order at a time", latency::measure(2 * args.trials, stop)).await,
+        latency: groups
+            .measure(What::Latency, "one order at a time", latency::measure(2 * args.trials, false, stop))
+            .await,
         idle: groups.measure(What::Idle, "idle replicas, and restarts", idle::measure(idle, stop)).await,
         rivals: groups.measure(What::Rivals, "rivals", rivals::measure(span, args.trials, stop)).await,
         failover: groups
-            .measure(What::Failover, "failovers", failover::measure(args.trials, args.keep.as_deref(), stop))
+            .measure(What::Failover, "failovers", failover::measure(args.trials, args.keep.as_deref(), false, stop))
             .await,
         memory: groups.measure(What::Memory, "memory", memory::measure(args.archived, stop)).await,
         backend: groups.measure(What::Backend, "backend", backend::measure(args.database.as_deref(), stop)).await,
+        signature: groups.measure(What::Signature, "one signature", async { signatures::measure_cost() }).await,
+        signed: groups
+            .measure(What::Signed, "signed and unsigned kitchens", signatures::compare_kitchens(args.trials, stop))
+            .await,
         ..Figures::default()
     };
     Figures { failed: groups.failed, ..figures }
@@ -287,5 +302,7 @@ impl Figures {
         goals::print(&self.goals);
         self.memory.iter().for_each(memory::Figures::print);
         self.backend.iter().for_each(backend::Figures::print);
+        self.signature.iter().for_each(signatures::Cost::print);
+        self.signed.iter().for_each(signatures::Comparison::print);
     }
 }

@@ -14,7 +14,7 @@ use brigade_mqtt::{self as mqtt, Client, Event, Publication, Qos};
 use brigade_net::clock;
 use brigade_protocol::{
     AllCmd, Attempt, Cmd, CommandResult, Epoch, Facts, Heartbeat, Id, InstructionId, LEASE_MS, Leader, LeaderState,
-    Leaf, Lease, Message, Millis, Op, State, TaskLine, Topic, ZoneOp,
+    Leaf, Lease, Message, Millis, Op, State, TaskLine, Topic, ZoneOp, signature,
 };
 
 /// Minimum timeout for responses that should be immediate. It allows for slow links and busy machines.
@@ -62,6 +62,8 @@ pub(super) struct Bench {
     /// True once the bench is the device's active controller.
     is_in_charge: bool,
     pub(super) idx: u64,
+    /// Counter of the latest signature.
+    pub(super) counter: u64,
     pub(super) answers: Answers,
     pub(super) seen: Seen,
     pub(super) watch: Watch,
@@ -90,6 +92,7 @@ impl Bench {
             is_in_charge: false,
             // Start at the current time, so that instruction IDs and `idx` are higher than in all earlier runs.
             idx: clock::wall_ms(),
+            counter: clock::wall_ms() * 1_000,
             answers,
             seen: Seen::default(),
             watch: Watch::default(),
@@ -357,8 +360,17 @@ impl Bench {
         if !is_noise {
             self.note(">", leaf, &String::from_utf8_lossy(&payload));
         }
-        let publication = Publication::new(topic.name(&self.options.kitchen), payload, leaf.qos().into());
+        let name = topic.name(&self.options.kitchen);
+        let payload = self.sign_payload(&name, payload);
+        let publication = Publication::new(name, payload, leaf.qos().into());
         self.publish_as(publication.retained(leaf == Leaf::Leader));
+    }
+
+    /// Signs a payload if the bench has a key.
+    pub(super) fn sign_payload(&mut self, topic: &str, payload: Vec<u8>) -> Vec<u8> {
+        let Some(key) = &self.options.signing_key else { return payload };
+        self.counter += 1;
+        signature::sign(key, topic, &payload, self.counter)
     }
 
     /// Publishes a message. A broken connection is only detected later, while waiting for a response.

@@ -21,7 +21,8 @@ pub(super) fn filters(options: &Options) -> Vec<(String, Qos)> {
 
 /// Connects with a new, unique client ID.
 pub(super) async fn another_client(options: &Options, filters: &[(String, Qos)]) -> Result<Client, Error> {
-    let client_id = format!("{}.conform.{:08x}", options.kitchen, rand::random::<u32>());
+    let user = options.credentials.as_ref().map_or(options.kitchen.as_str(), |(user, _)| user);
+    let client_id = format!("{user}:conform.{:08x}", rand::random::<u32>());
     connect_as(options, client_id, filters).await
 }
 

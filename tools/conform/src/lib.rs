@@ -29,6 +29,7 @@ use self::checks::Check;
 use brigade_mqtt as mqtt;
 use brigade_net::clock;
 use brigade_net::tls::Dialer;
+use brigade_protocol::signature::SigningKey;
 use brigade_protocol::{DeviceId, Epoch, Id, Millis};
 
 /// The device to check, and how to reach it.
@@ -38,6 +39,8 @@ pub struct Options {
     pub broker: String,
     /// User name and password, if the broker requires them.
     pub credentials: Option<(String, String)>,
+    /// Key that signs all messages. If None, the checks of signatures are skipped.
+    pub signing_key: Option<SigningKey>,
     /// TLS settings, if the broker uses TLS.
     pub dialer: Dialer,
     pub kitchen: Id,

@@ -1,7 +1,7 @@
 //! The `brigade-conform` command. Prints the report as text or JSON.
 
 use std::io::IsTerminal;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
@@ -10,6 +10,7 @@ use serde_json::json;
 
 use brigade_conform::{Error, Hand, Hands, Options, Report, list, run as drive};
 use brigade_net::tls::Dialer;
+use brigade_protocol::signature::SigningKey;
 use brigade_protocol::{DeviceId, Id};
 
 /// Exit code if the broker or the device can't be reached.
@@ -40,6 +41,9 @@ struct Args {
     /// MQTT user name; the password is read from BROKER_PASSWORD
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
+    /// Sign messages with this test key; never use a real kitchen's key
+    #[arg(long, value_name = "FILE")]
+    signing_key_file: Option<PathBuf>,
     /// Check only the given rule (R4.2) or group of rules (R4); repeatable
     #[arg(long, value_name = "RULE", value_delimiter = ',')]
     only: Vec<String>,
@@ -125,6 +129,13 @@ fn print_rules(is_json: bool) {
     }
 }
 
+fn read_signing_key(path: &Path) -> Result<SigningKey> {
+    let text = std::fs::read_to_string(path).with_context(|| format!("can't read {}", path.display()))?;
+    let key: SigningKey = text.parse().with_context(|| format!("{} is invalid", path.display()))?;
+    eprintln!("The device must trust the public key {}", key.public_key());
+    Ok(key)
+}
+
 impl Args {
     fn options(&self) -> Result<Options> {
         let credentials = match &self.user {
@@ -138,6 +149,7 @@ impl Args {
         Ok(Options {
             broker: self.broker.clone(),
             credentials,
+            signing_key: self.signing_key_file.as_deref().map(read_signing_key).transpose()?,
             dialer: Dialer::towards([self.broker.as_str()], self.ca.as_deref())?,
             kitchen: self.kitchen.clone(),
             device: self.device.clone().context("the device ID is missing")?,

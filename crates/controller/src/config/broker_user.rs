@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use brigade_kitchen::NodeId;
+
 /// Placeholder passwords from the examples, which are rejected.
 const PLACEHOLDERS: [&str; 2] = ["change-me", "changeme"];
 
@@ -11,7 +13,9 @@ const PLACEHOLDERS: [&str; 2] = ["change-me", "changeme"];
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BrokerUser {
-    pub name: String,
+    /// A user that all nodes share. None: this node's own user.
+    #[serde(default)]
+    pub name: Option<String>,
     #[serde(default)]
     pub password: Option<String>,
     /// File that contains the password. Use either this or `password`.
@@ -22,14 +26,19 @@ pub struct BrokerUser {
 /// Omits the password.
 impl std::fmt::Debug for BrokerUser {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "BrokerUser({})", self.name)
+        write!(f, "BrokerUser({:?})", self.name)
     }
 }
 
 impl BrokerUser {
+    /// Returns the name of a node's own user. It is deliberately not a valid device ID, so neither can pose as the other.
+    pub fn name_of(node: NodeId) -> String {
+        format!("controller@{node}")
+    }
+
     /// Returns the user name and the password.
-    pub fn credentials(&self) -> (String, String) {
-        (self.name.clone(), self.read_password().unwrap_or_default())
+    pub fn credentials(&self, node: NodeId) -> (String, String) {
+        (self.name.clone().unwrap_or_else(|| Self::name_of(node)), self.read_password().unwrap_or_default())
     }
 
     /// Validates the settings and returns the error, if any.
@@ -67,8 +76,8 @@ mod tests {
         let path = dir.path().join("password");
         std::fs::write(&path, "secret word\n").unwrap();
         let file = user(&format!("name = \"c\"\npassword_file = {path:?}"));
-        assert_eq!(file.credentials(), ("c".to_owned(), "secret word".to_owned()));
-        assert_eq!(user("name = \"c\"\npassword = \"x\"").credentials().1, "x");
+        assert_eq!(file.credentials(1), ("c".to_owned(), "secret word".to_owned()));
+        assert_eq!(user("name = \"c\"\npassword = \"x\"").credentials(1).1, "x");
         assert!(!format!("{file:?} {:?}", user("name = \"c\"\npassword = \"secret\"")).contains("secret"));
         assert!(user("name = \"c\"").fault().is_some_and(|why| why.contains("missing")));
         let both = user(&format!("name = \"c\"\npassword = \"x\"\npassword_file = {path:?}"));

@@ -100,6 +100,7 @@ fn brokers(config: &Config, faults: &mut Vec<Error>) {
     let user = config.broker_user.as_ref().and_then(super::BrokerUser::fault);
     let embedded = super::embedded_access::fault(config.embedded_broker, config.embedded_broker_access.as_ref());
     faults.extend(user.into_iter().chain(embedded).map(Error::Value));
+    faults.extend(config.read_signing_key().err());
 }
 
 fn timing(config: &Config, faults: &mut Vec<Error>) {
@@ -208,10 +209,10 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
         }),
         (is_plain && beyond_loopback(api)).then(|| "UNSAFE: no TLS for the API: tokens can be read in transit".to_owned()),
         plain_broker.filter(|_| config.broker_user.is_some()).map(|url| {
-            format!("UNSAFE: no TLS to broker {url}: the controllers' password, which gives control of the robots, can be read in transit")
+            format!("UNSAFE: no TLS to broker {url}: passwords can be read, and device reports can be changed, in transit")
         }),
     ];
-    notes.into_iter().flatten().collect()
+    notes.into_iter().flatten().chain(super::signing::unsafe_notes(config)).collect()
 }
 
 /// Returns notes on settings that are valid but should be reviewed before going live.

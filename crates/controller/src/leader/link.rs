@@ -20,6 +20,7 @@ use brigade_net::clock::boottime_ms;
 use brigade_protocol::{Leader, LeaderState, Payload, Topic, controller_filters, encode};
 
 use super::Options;
+use super::signing::Signing;
 
 /// A received message, with the broker it came from and a handle for acknowledging it.
 pub struct Inbound {
@@ -79,6 +80,7 @@ impl Link {
 pub struct Links {
     links: Vec<Link>,
     options: Arc<Options>,
+    pub(super) signing: Signing,
     /// The leader message of this tenure. It is also published on each new connection.
     announcement: Mutex<Option<Publication>>,
 }
@@ -86,7 +88,7 @@ pub struct Links {
 impl Links {
     fn new(options: Arc<Options>) -> Self {
         let links = options.brokers.iter().map(|url| Link::new(url)).collect();
-        Self { links, options, announcement: Mutex::new(None) }
+        Self { links, signing: Signing::new(options.clone()), options, announcement: Mutex::new(None) }
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Link> {
@@ -106,6 +108,7 @@ impl Links {
             Some(publisher) => vec![publisher],
             None => self.links.iter().filter_map(Link::publisher).collect(),
         };
+        let publication = self.signing.sign_publication(publication.clone());
         let mut sent = false;
         for publisher in publishers {
             match publisher.publish(publication.clone()) {
@@ -201,12 +204,14 @@ async fn serve_connection(links: &Links, number: usize, mut client: Client, inbo
                 link.set_connected(client.publisher.clone());
                 info!(broker = %link.url, "Connected to broker {}", link.url);
                 if let Some(announcement) = links.announcement() {
-                    let _ = client.publisher.publish(announcement);
+                    let _ = client.publisher.publish(links.signing.sign_publication(announcement));
                 }
             }
             Event::Message(message) => {
                 let inbound = Inbound { link: number, message, publisher: client.publisher.clone() };
-                if inbox.send(inbound).await.is_err() {
+                if links.signing.is_foreign_announcement(&inbound.message) {
+                    inbound.acknowledge();
+                } else if inbox.send(inbound).await.is_err() {
                     return was_subscribed;
                 }
             }

@@ -19,6 +19,7 @@ pub mod monitor;
 mod room;
 pub mod rules;
 mod serve;
+mod signing;
 mod status;
 pub mod tenure;
 #[cfg(test)]
@@ -55,6 +56,10 @@ pub struct Options {
     pub brokers: Vec<String>,
     /// User name and password for the brokers.
     pub credentials: Option<(String, String)>,
+    /// Key that signs all messages to devices. None: messages are not signed.
+    pub signing_key: Option<protocol::signature::SigningKey>,
+    /// Whether devices that don't verify signatures may join a kitchen that signs its messages.
+    pub allow_unsigned_devices: bool,
     /// TLS settings for connections to brokers.
     pub broker_dialer: Dialer,
     /// TLS settings for fetching heartbeat reports from other replicas.

@@ -83,6 +83,9 @@ fn meaning_of(shared: &Shared, inbound: &Inbound) -> Result<Meaning, brigade_pro
         return Ok(Meaning::Nothing);
     }
     let kitchen = shared.node.kitchen();
+    if !shared.links.signing.admits_message(&kitchen, &topic, &inbound.message) {
+        return Ok(Meaning::Nothing);
+    }
     let mut memory = shared.memory();
     let (payload, retained) = (inbound.message.payload(), inbound.message.is_retained());
     read(&kitchen, &mut memory, inbound.link, &topic, payload, retained, boottime_ms())

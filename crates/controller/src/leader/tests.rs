@@ -39,7 +39,19 @@ fn facts(kind: DeviceKind) -> Facts {
     };
     let actions = actions_of(kind).iter().map(able).collect();
     let (fw, lanes, stages) = ("1".to_owned(), vec![0], Vec::new());
-    Facts { kind, model: None, fw, proto: 1, zone: None, lanes, actions, hb_ms: 1_000, orphan_ms: 10_000, stages }
+    Facts {
+        kind,
+        model: None,
+        fw,
+        proto: 1,
+        zone: None,
+        lanes,
+        actions,
+        hb_ms: 1_000,
+        orphan_ms: 10_000,
+        stages,
+        controller_keys: Vec::new(),
+    }
 }
 
 impl Scene {

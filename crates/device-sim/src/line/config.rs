@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 
 use crate::sim::Faults;
+use brigade_protocol::signature::PublicKey;
 use brigade_protocol::{DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis};
 
 /// A line of simulated devices.
@@ -19,6 +20,9 @@ pub struct Line {
     /// CA certificate (PEM) for brokers at `mqtts://host:port`. A relative path is resolved from the line file's directory.
     #[serde(default)]
     pub ca: Option<PathBuf>,
+    /// Public keys of the kitchen's controllers. If empty, the devices obey unsigned messages.
+    #[serde(default)]
+    pub controller_keys: Vec<PublicKey>,
     /// Speed of the devices, as a percentage of real time. Durations specified in instructions are not scaled.
     #[serde(default = "speed_pct_default")]
     pub speed_pct: u32,
@@ -144,7 +148,18 @@ impl Line {
         };
         let devices = kinds.into_iter().map(device).collect();
         let (speed_pct, hb_ms) = (speed_pct_default(), hb_ms_default());
-        Self { kitchen, brokers, ca: None, speed_pct, record: None, hb_ms, orphan_ms: None, seed: 0, devices }
+        Self {
+            kitchen,
+            brokers,
+            ca: None,
+            controller_keys: Vec::new(),
+            speed_pct,
+            record: None,
+            hb_ms,
+            orphan_ms: None,
+            seed: 0,
+            devices,
+        }
     }
 
     fn check(&self) -> Result<(), Error> {

@@ -132,6 +132,7 @@ impl LineHandle {
         let mut options = Options::new(self.line.kitchen.clone(), device.id.clone(), brokers);
         options.dialer = self.dialer.clone();
         options.password = device.key.clone();
+        options.controller_keys = self.line.controller_keys.clone();
         options.wire = Some(Box::new(knobs.clone()));
         let machine = MachineOptions {
             id: device.id.clone(),

@@ -39,5 +39,17 @@ pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Milli
         DeviceKind::Camera => vec![action(Action::Inspect, Always, 1_000)],
     };
     let (model, fw) = (Some("simulated".to_owned()), env!("CARGO_PKG_VERSION").to_owned());
-    Facts { kind, model, fw, proto: 1, zone: None, lanes, actions, hb_ms, orphan_ms: ORPHAN_MS, stages: Vec::new() }
+    Facts {
+        kind,
+        model,
+        fw,
+        proto: 1,
+        zone: None,
+        lanes,
+        actions,
+        hb_ms,
+        orphan_ms: ORPHAN_MS,
+        stages: Vec::new(),
+        controller_keys: Vec::new(),
+    }
 }

@@ -1,4 +1,4 @@
-//! The session between a device and its controller. It implements every rule of the device protocol, and nothing else.
+//! The session between a device and its controller. It implements the rules of the device protocol, except for signatures (`Verifier`).
 //!
 //! The caller passes in messages, the device's status and the time, and gets outputs back. The session reads no clock, uses no randomness,
 //! does no I/O, and never panics on a message. `runtime` and the simulation call it. Rule numbers refer to docs/devices/protocol.md; each
@@ -128,6 +128,10 @@ impl Session {
 
     /// Handles a decoded message. Messages that are not meant for devices are ignored.
     pub fn receive(&mut self, now: Millis, message: Message) -> Vec<Output> {
+        if message.epoch().is_some_and(|epoch| epoch > protocol::EPOCH_MAX) {
+            self.malformed += 1;
+            return Vec::new();
+        }
         match message {
             Message::Cmd(cmd) => self.execute_instruction(now, cmd),
             Message::Lease(lease) => self.apply_lease(now, &lease),

@@ -8,6 +8,7 @@ use crate::config::Config;
 use crate::device::line::Line;
 use crate::files;
 use crate::protocol::Id;
+use crate::protocol::signature::PublicKey;
 use crate::tls::CA;
 
 use super::{Enrol, Failure, at};
@@ -27,7 +28,14 @@ pub fn known_key(dir: &Path, id: &str) -> Option<String> {
 }
 
 /// Writes the device's directory. `ca` is the certificate (PEM) of the CA that signs the brokers' certificates.
-pub fn write(enrol: &Enrol, id: &str, config: &Config, ca: Option<&str>, key: &str) -> Result<PathBuf, Failure> {
+pub fn write(
+    enrol: &Enrol,
+    id: &str,
+    config: &Config,
+    ca: Option<&str>,
+    key: &str,
+    controller_keys: &[PublicKey],
+) -> Result<PathBuf, Failure> {
     let folder = folder(&enrol.dir, id);
     std::fs::create_dir_all(&folder).map_err(at(&folder))?;
     if let Some(ca) = ca {
@@ -35,11 +43,12 @@ pub fn write(enrol: &Enrol, id: &str, config: &Config, ca: Option<&str>, key: &s
         files::replace(&path, ca, files::PUBLIC).map_err(at(&path))?;
     }
     let path = folder.join(FILE);
-    files::replace(&path, text(enrol, id, config, ca.is_some(), key), files::PRIVATE).map_err(at(&path))?;
+    files::replace(&path, text(enrol, id, config, ca.is_some(), key, controller_keys), files::PRIVATE)
+        .map_err(at(&path))?;
     Ok(folder)
 }
 
-fn text(enrol: &Enrol, id: &str, config: &Config, has_ca: bool, key: &str) -> String {
+fn text(enrol: &Enrol, id: &str, config: &Config, has_ca: bool, key: &str, controller_keys: &[PublicKey]) -> String {
     let mut text = format!(
         "# Device {id} of kitchen {}. It logs in to the brokers with its ID as the user name and the key as the password.\n",
         config.kitchen
@@ -50,6 +59,10 @@ fn text(enrol: &Enrol, id: &str, config: &Config, has_ca: bool, key: &str) -> St
     put(format!("brokers = {}", toml::Value::from(config.brokers.clone())));
     if has_ca {
         put(format!("ca = \"{CA}\""));
+    }
+    // A device with keys would ignore a kitchen that does not sign.
+    if config.signing_key_file.is_some() {
+        put(format!("controller_keys = {:?}", controller_keys.iter().map(PublicKey::to_string).collect::<Vec<_>>()));
     }
     put("\n[[device]]".to_owned());
     put(format!("id = \"{id}\""));

@@ -1,12 +1,13 @@
 //! `brigade ctl devices enrol`: gives devices access to the kitchen's brokers. It only writes files, and does not contact any replica. The
-//! files are mosquitto's password file, access rules and configuration, the controllers' password, and a directory for each device with its
+//! files are mosquitto's password file, access rules and configuration, the nodes' secrets, and a directory for each device with its
 //! key.
 //!
 //! Enrolment lets a device connect to the brokers. The device must also be adopted before it is given work.
 
 mod firmware;
-mod passwords;
-mod rules;
+mod nodes;
+pub(super) mod passwords;
+pub(super) mod rules;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -16,7 +17,7 @@ use serde_json::{Value, json};
 
 use super::table::pairs;
 use super::{Failure, Out, Session, text};
-use crate::config::Config;
+use crate::config::{BrokerUser, Config};
 use crate::protocol::{DeviceId, Id, Lane};
 use crate::{files, secret};
 use passwords::Passwords;
@@ -25,9 +26,7 @@ use passwords::Passwords;
 const PASSWORDS: &str = "brigade.passwd";
 const RULES: &str = "brigade.acl";
 const CONFIGURATION: &str = "brigade.conf";
-/// Name of the controllers' password file. Each node refers to it in `broker_user.password_file`.
-const CONTROLLER: &str = "controller-password";
-/// MQTT user name of the controllers if `broker_user` is not configured.
+/// MQTT user name that the nodes of older sites share. Their access rules may still give it a controller's permissions.
 const CONTROLLER_USER: &str = "controller";
 /// IDs that have a special meaning in MQTT topics. A device with such an ID could impersonate another participant.
 const RESERVED_IDS: [&str; 2] = ["all", "ctl"];
@@ -106,30 +105,36 @@ impl Kind {
 /// Enrols a device or the controllers. Enrolling again updates the files but keeps the keys.
 pub fn enrol(session: &Session, enrol: &Enrol, out: Out<'_>) -> Result<(), Failure> {
     let config = Config::read(&enrol.config).map_err(|why| Failure::Enrol(why.to_string()))?;
-    let controller = config.broker_user.as_ref().map_or(CONTROLLER_USER, |user| user.name.as_str());
+    let own_user = BrokerUser::name_of(config.node);
+    let controller = config.shared_broker_user().unwrap_or(&own_user);
     let user = enrol.id.as_ref().map_or(controller, DeviceId::as_str);
     check_names(enrol, user, controller)?;
     let ca = authority(session, &config)?;
     std::fs::create_dir_all(&enrol.dir).map_err(at(&enrol.dir))?;
     let path = enrol.dir.join(PASSWORDS);
     let mut passwords = Passwords::read(&path).map_err(at(&path))?;
+    require_signing(enrol, &config, &passwords)?;
+    let has_new_signing_key = nodes::create_signing_key(&enrol.dir)?;
+    let controller_keys = nodes::read_public_keys(&enrol.dir)?;
     // Write the keys before the passwords derived from them, so that a crash between the two steps does not lock out a device.
-    let mut is_new = set_controller_password(enrol, &mut passwords, controller)?;
+    let mut is_new = nodes::set_passwords(enrol, &config, controller, &mut passwords)?;
     let mut folder = None;
     if let Some(id) = &enrol.id {
         let known = firmware::known_key(&enrol.dir, id.as_str());
         let key = known.filter(|_| !enrol.rotate);
         is_new = key.is_none();
         let key = key.map_or_else(|| create_key(enrol, id, &passwords), Ok)?;
-        folder = Some(firmware::write(enrol, id.as_str(), &config, ca.as_deref(), &key)?);
+        folder = Some(firmware::write(enrol, id.as_str(), &config, ca.as_deref(), &key, &controller_keys)?);
         passwords.set(id.as_str(), &key);
     }
     let is_changed = passwords.write(&path).map_err(at(&path))?;
-    let rules = write_once(&enrol.dir.join(RULES), &rules::rules(config.kitchen.as_str(), controller))?;
+    let rules = write_rules(enrol, &config)?;
     let configuration = write_once(&enrol.dir.join(CONFIGURATION), &rules::configuration(&config, &enrol.broker_dir))?;
     let answer = json!({
         "user": user, "kitchen": config.kitchen.as_str(), "key": if is_new { "new" } else { "kept" },
         "dir": enrol.dir, "broker_dir": enrol.broker_dir, "device_dir": folder,
+        "signing_key": if has_new_signing_key { "new" } else { "kept" }, "controller_keys": controller_keys,
+        "shared_user": config.shared_broker_user(), "binds_client_ids": rules::binds_client_ids(&enrol.dir.join(CONFIGURATION)),
         "rules": rules.word(), "configuration": configuration.word(),
         "reload": is_changed || rules == Written::New, "restart": configuration == Written::New,
     });
@@ -166,7 +171,7 @@ fn check_names(enrol: &Enrol, user: &str, controller: &str) -> Result<(), Failur
         _ if RESERVED_IDS.contains(&user) => {
             no(format!("{user} is reserved for the protocol's topics: use another ID"))
         }
-        _ if enrol.id.is_some() && user == controller => {
+        _ if enrol.id.is_some() && [controller, CONTROLLER_USER].contains(&user) => {
             no(format!("{user} is the controllers' user name (broker_user.name): use another ID"))
         }
         _ => Ok(()),
@@ -185,20 +190,29 @@ fn authority(session: &Session, config: &Config) -> Result<Option<String>, Failu
     std::fs::read_to_string(path).map(Some).map_err(at(path))
 }
 
-/// Sets the controllers' password and returns true if a new one was generated. An externally set password is preserved unless `--rotate` is
-/// given.
-fn set_controller_password(enrol: &Enrol, passwords: &mut Passwords, user: &str) -> Result<bool, Failure> {
-    let (path, rotates) = (enrol.dir.join(CONTROLLER), enrol.controller && enrol.rotate);
-    let known = std::fs::read_to_string(&path).ok().filter(|_| !rotates);
-    if known.is_none() && passwords.has(user) && !rotates {
-        return Ok(false);
+/// Refuses a new device if the kitchen neither signs its messages nor allows unsigned devices.
+fn require_signing(enrol: &Enrol, config: &Config, passwords: &Passwords) -> Result<(), Failure> {
+    let is_new = enrol.id.as_ref().is_some_and(|id| !passwords.has(id.as_str()));
+    if is_new && config.signing_key_file.is_none() && !config.allow_unsigned_devices {
+        return Err(Failure::Enrol(format!(
+            "{} has no signing_key_file, so any broker could move this device: set it (this command creates the key), or accept the risk with allow_unsigned_devices = true",
+            enrol.config.display()
+        )));
     }
-    let key = known.as_ref().map_or_else(|| secret::draw(""), |text| text.trim().to_owned());
-    if known.is_none() {
-        files::replace(&path, format!("{key}\n"), files::PRIVATE).map_err(at(&path))?;
+    Ok(())
+}
+
+/// Writes the access rules. With `--controller`, adds missing nodes to existing rules.
+fn write_rules(enrol: &Enrol, config: &Config) -> Result<Written, Failure> {
+    let path = enrol.dir.join(RULES);
+    let written = write_once(&path, &rules::rules(config))?;
+    let present = std::fs::read_to_string(&path).map_err(at(&path))?;
+    let missing = rules::missing_node_rules(config, &present);
+    if !enrol.controller || missing.is_empty() {
+        return Ok(written);
     }
-    passwords.set(user, &key);
-    Ok(known.is_none())
+    files::replace(&path, present + &missing, files::PUBLIC).map_err(at(&path))?;
+    Ok(Written::New)
 }
 
 /// Creates a key. Fails if the device has a password but its key is not in the directory, unless `--rotate` is given.
@@ -251,9 +265,13 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> Failure + use<> {
 fn enrolled(a: &Value) -> String {
     let (user, dir) = (text(a, "/user"), text(a, "/dir"));
     let key = if a["key"] == "new" { "is new" } else { "was kept" };
+    let password = if a["shared_user"].is_string() { nodes::SHARED_PASSWORD } else { "nodes/password-N" };
+    let signing_key = format!("{dir}/{} ({})", nodes::SIGNING_KEY, text(a, "/signing_key"));
     let mut lines = vec![
         ("enrolled", format!("{user} in kitchen {}; its key {key}", text(a, "/kitchen"))),
-        ("nodes", format!("copy {dir}/{CONTROLLER} to each node, and set broker_user.password_file to its path")),
+        ("nodes", format!("copy {dir}/{password} to each node N, and set broker_user.password_file to its path")),
+        ("signing", format!("copy {signing_key} to each node, but to no broker, and set signing_key_file to its path")),
+        ("devices", format!("verify signatures with controller_keys = {}", a["controller_keys"])),
         (
             "brokers",
             format!(
@@ -278,6 +296,10 @@ fn enrolled(a: &Value) -> String {
                 format!("{file} was edited and is kept: to replace it, delete it and run this command again"),
             ));
         }
+    }
+    if a["binds_client_ids"] == false {
+        let advice = format!("once no node has broker_user.name, delete {CONFIGURATION} and run this command again");
+        lines.push(("UNSAFE", format!("mosquitto lets devices disconnect each other: {advice}")));
     }
     lines.push(("mosquitto", reload(a)));
     pairs(&lines)

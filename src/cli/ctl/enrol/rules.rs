@@ -10,14 +10,32 @@ const RULES: &str = include_str!("../../../../cluster/mosquitto.acl");
 const CONFIGURATION: &str = include_str!("../../../../cluster/mosquitto.conf");
 /// Placeholder values in the example files, replaced with the kitchen's own.
 const KITCHEN: &str = "main-street";
-const CONTROLLER: &str = "\nuser controller\n";
 const FOLDER: &str = "/etc/mosquitto/";
+/// Marks the start of each node's rules.
+const USER: &str = "\nuser ";
+/// Applies to the listener above it. It limits each user to one connection, so the nodes can't share a user.
+const BIND_CLIENT_IDS: &str = "use_username_as_clientid true\n";
 /// Marks the start of the kitchen-independent part of the configuration.
 const COMMON: &str = "allow_anonymous false\n";
 
 /// Returns the access rules for a kitchen.
-pub fn rules(kitchen: &str, controller: &str) -> String {
-    RULES.replace(KITCHEN, kitchen).replace(CONTROLLER, &format!("\nuser {controller}\n"))
+pub fn rules(config: &Config) -> String {
+    let of_devices = RULES.split(USER).next().unwrap_or_default();
+    of_devices.replace(KITCHEN, config.kitchen.as_str()) + &missing_node_rules(config, "")
+}
+
+/// Returns the rules for the nodes' users that have none in `present`.
+pub fn missing_node_rules(config: &Config, present: &str) -> String {
+    let first = RULES.split(USER).nth(1).and_then(|section| section.split_once('\n'));
+    let topics = first.expect("the example has a user").1.replace(KITCHEN, config.kitchen.as_str());
+    let is_present = |user: &str| present.lines().any(|line| line.split_whitespace().eq(["user", user]));
+    let missing = super::nodes::list_users(config).into_iter().filter(|(user, _)| !is_present(user));
+    missing.map(|(user, _)| format!("{USER}{user}\n{topics}")).collect()
+}
+
+/// Returns true if this mosquitto configuration binds client IDs to users.
+pub fn binds_client_ids(path: &Path) -> bool {
+    std::fs::read_to_string(path).is_ok_and(|text| text.contains(&format!("\n{BIND_CLIENT_IDS}")))
 }
 
 /// Generates the broker configuration, with file paths under `folder`. Each broker port gets a listener, and TLS listeners use the node's
@@ -38,7 +56,8 @@ fn listener(config: &Config, port: &str, is_tls: bool) -> String {
     let certificates = certificates.map(|dir| {
         format!("# The node's certificates. mosquitto must be allowed to read the key.\ncertfile {dir}/node.pem\nkeyfile {dir}/node.key\n")
     });
-    format!("listener {port}\n{}", certificates.unwrap_or_default())
+    let binding = if config.shared_broker_user().is_none() { BIND_CLIENT_IDS } else { "" };
+    format!("listener {port}\n{}{binding}", certificates.unwrap_or_default())
 }
 
 /// Returns a broker's port, and whether it uses TLS.
@@ -63,17 +82,16 @@ mod tests {
 
     #[test]
     fn generated_rules_contain_no_example_names() {
-        assert_eq!(rules(KITCHEN, "controller"), RULES);
-        let other = rules("k1", "brigade");
+        let other = rules(&config("[]", "broker_user.name = \"brigade\""));
         assert!(other.contains("\nuser brigade\ntopic read brigade/v1/k1/+/conn\n"), "{other}");
-        assert!(!other.contains(KITCHEN) && !other.contains("user controller"), "{other}");
+        assert!(!other.contains(KITCHEN) && other.matches("user controller@").count() == 1, "{other}");
     }
 
     #[test]
     fn configuration_has_listener_with_port_and_certificates() {
         let plain = configuration(&config("[\"mqtt://a\", \"mqtt://b:1883\"]", ""), Path::new("/etc/mosquitto"));
         assert!(
-            plain.contains("\nlistener 1883\nallow_anonymous false\npassword_file /etc/mosquitto/brigade.passwd\n"),
+            plain.contains("\nlistener 1883\nuse_username_as_clientid true\nallow_anonymous false\npassword_file /etc/mosquitto/brigade.passwd\n"),
             "{plain}"
         );
         assert_eq!(plain.matches("listener").count(), 1);

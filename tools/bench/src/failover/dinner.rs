@@ -49,11 +49,11 @@ pub(super) struct BusyKitchen {
 
 impl BusyKitchen {
     /// Starts the kitchen, with its files in `keep` if given, and starts placing orders.
-    pub(super) async fn begin(keep: Option<&Path>, stop: &CancellationToken) -> Result<Self> {
+    pub(super) async fn begin(keep: Option<&Path>, signed: bool, stop: &CancellationToken) -> Result<Self> {
         let line = tempfile::NamedTempFile::with_suffix(".toml")?;
         std::fs::write(line.path(), large_line())?;
         let (line_path, keep) = (Some(line.path().to_owned()), keep.map(Path::to_owned));
-        let plan = Plan { speed: SPEED, line: line_path, keep, ..Plan::default() };
+        let plan = Plan { speed: SPEED, line: line_path, keep, signed, ..Plan::default() };
         let open = RunningKitchen::start_with(plan, 2, stop).await?;
         let brokers: Vec<String> = open.brokers.iter().map(|broker| broker.url()).collect();
         let broker_listener = BrokerListener::at(&brokers, open.site.name()).await?;

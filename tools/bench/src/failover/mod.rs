@@ -72,8 +72,13 @@ pub(super) struct Figures {
 }
 
 /// Injects each fault `trials` times in a busy kitchen. If `keep` is given, the replicas' logs are kept there.
-pub(super) async fn measure(trials: u32, keep: Option<&Path>, stop: &CancellationToken) -> Result<Figures> {
-    let mut kitchen = BusyKitchen::begin(keep, stop).await?;
+pub(super) async fn measure(
+    trials: u32,
+    keep: Option<&Path>,
+    signed: bool,
+    stop: &CancellationToken,
+) -> Result<Figures> {
+    let mut kitchen = BusyKitchen::begin(keep, signed, stop).await?;
     let mut figures = Figures::default();
     for fault in Fault::ALL {
         let (mut took, mut silent) = (Vec::new(), 0);

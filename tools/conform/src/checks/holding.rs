@@ -7,7 +7,7 @@ use super::super::{Stop, expect};
 use brigade_protocol::{Condition, Id, Lease, Op, TaskState, ZoneOp};
 
 impl Bench {
-    async fn expect_hold(&mut self, is_held: bool, why: &str) -> Result<(), Stop> {
+    pub(super) async fn expect_hold(&mut self, is_held: bool, why: &str) -> Result<(), Stop> {
         let expected = format!("{} ({why})", if is_held { "HELD" } else { "the end of HELD" });
         let is_so = |seen: &Seen| ((seen.state.as_ref()?.cond == Condition::Held) == is_held).then_some(());
         self.wait_for(&expected, self.limit_ms(), is_so).await

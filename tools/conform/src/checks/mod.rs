@@ -1,12 +1,14 @@
 //! Lists the checks in execution order, one per externally observable rule.
 //!
 //! Each check starts with an idle device, because the bench resets the device before each one. Rules that apply to every message are
-//! checked near the end, and the checks that cut the power come last.
+//! checked near the end, and the checks that cut the power come after them.
+//! The last check can leave a faulty device unusable until it reboots.
 
 mod accept;
 mod alone;
 mod cancel;
 mod connecting;
+mod forgery;
 mod forms;
 mod holding;
 mod lease;
@@ -99,6 +101,10 @@ checks! {
     "H3" holding::device_is_held_by_lease;
     "H4" holding::later_lease_ends_zone_hold;
     "H5" holding::zone_resume_ends_lease_hold;
+    "R12.1" forgery::forged_messages_are_ignored;
+    "R12.2" forgery::message_with_used_counter_is_ignored;
+    "R12.3" forgery::resume_older_than_lease_is_ignored;
+    "R12.4" forgery::facts_list_trusted_keys;
     "O1" places::oven_reports_pizza_being_baked;
     "O3" places::occupied_slot_does_not_count_as_loaded;
     "G1" places::gripper_reports_its_pizza;
@@ -126,6 +132,7 @@ checks! {
     "O2" places::rebooted_oven_reports_unknown_pizza;
     "G2" places::rebooted_gripper_reports_unknown_pizza;
     "R9.7" watchdog::occupied_slot_is_overdue_after_reboot;
+    "R2.11" forgery::unreachable_epoch_is_ignored;
 }
 
 /// Rules that can't be checked from outside, with the reason.
@@ -133,6 +140,7 @@ pub(super) const NOT_CHECKABLE: &[(&str, &str)] = &[
     ("C1", "only the broker sees how a client connects: check its log"),
     ("C3", "the list is part of the device's configuration; R8.4 checks that the device switches brokers"),
     ("C4", "each site's brokers check names, keys and certificates"),
+    ("C9", "this program sees only one broker: check the firmware's code"),
     ("T3", "the brokers' access lists enforce it"),
     ("M15", "this program can't put anything in front of a camera"),
     ("R4.11", "it only matters if clocks are wrong: check the firmware's code"),

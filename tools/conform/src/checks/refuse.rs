@@ -19,7 +19,7 @@ impl Bench {
         self.task(SHORT_MS).attempt
     }
 
-    fn expect_held(&self, is_held: bool, why: &str) -> Result<(), Stop> {
+    pub(super) fn expect_held(&self, is_held: bool, why: &str) -> Result<(), Stop> {
         let cond = self.state().cond;
         expect((cond == Condition::Held) == is_held, || {
             (format!("{}, because {why}", if is_held { "HELD" } else { "not HELD" }), format!("{cond:?}"))
@@ -77,7 +77,9 @@ async fn ignores_retained(bench: &mut Bench) -> Result<(), Stop> {
     let device = |leaf| Topic::Device(bench.options.device.clone(), leaf).name(&bench.options.kitchen);
     let topics = [device(Leaf::Cmd), device(Leaf::Lease), Topic::All.name(&bench.options.kitchen)];
     let payloads = [encoded(cancel), encoded(lease), encoded(hold)];
-    let keep = |(topic, payload): (&String, Vec<u8>)| Publication::new(topic, payload, Qos::AtLeastOnce).retained(true);
+    let keep = |(topic, payload): (&String, Vec<u8>)| {
+        Publication::new(topic, bench.sign_payload(topic, payload), Qos::AtLeastOnce).retained(true)
+    };
     let kept = topics.iter().zip(payloads).map(keep).collect();
     // Don't answer heartbeats until the state has been checked, because a new lease would override the retained one.
     bench.answers.is_on = false;

@@ -10,7 +10,7 @@ use brigade_protocol::{DeviceId, DeviceKind};
 
 use crate::broken::{DEVICE, FlawedDevice};
 use crate::flaws::Flaw;
-use crate::support::{failures, judge, try_to_judge};
+use crate::support::{failures, judge, judge_signed, try_to_judge};
 
 /// Flaw, kind of device, the rule that the flaw breaks, and other rules that it may break.
 const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
@@ -195,6 +195,14 @@ async fn conforming_device_has_no_failures() {
     let report =
         judge(&broker.url(), "none", DEVICE, power_up(Flaw::None, DeviceKind::Camera, "none", &broker.url())).await;
     assert!(report.failed().is_empty(), "{}", failures(&report));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn device_without_keys_obeys_signed_messages_and_fails_rule_12() {
+    let broker = AnyBroker::all().remove(0);
+    let hands = power_up(Flaw::None, DeviceKind::Camera, "unsigned", &broker.url());
+    let report = judge_signed(&broker.url(), "unsigned", DEVICE, hands, &["T1", "R12"]).await;
+    assert_eq!(report.failed(), ["R12.1", "R12.2", "R12.3", "R12.4"], "{}", failures(&report));
 }
 
 /// A device whose messages can't be decoded can't be tested at all. The error must say which rule the messages violate.

@@ -11,7 +11,7 @@ use brigade_protocol::{DeviceId, DeviceKind};
 use tokio_util::sync::CancellationToken;
 
 use crate::python::Robot;
-use crate::support::{failures, judge, reasons};
+use crate::support::{failures, judge, judge_signed, reasons, signing_key};
 
 /// Every kind of device, with the rules that must be skipped because they apply only to other kinds.
 const KINDS: [(&str, DeviceKind, &[&str]); 5] = [
@@ -30,6 +30,7 @@ const KINDS: [(&str, DeviceKind, &[&str]); 5] = [
 fn start_device(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     let mut line = Line::built_in(kitchen.parse().unwrap(), vec![broker.to_owned()]);
     (line.hb_ms, line.speed_pct) = (200, 5_000);
+    line.controller_keys = vec![signing_key().public_key()];
     let zone = Some("line-a".parse().unwrap());
     let id: DeviceId = "device1".parse().unwrap();
     let (lanes, stages, faults) = (vec![0], vec![], Faults::default());
@@ -72,12 +73,21 @@ async fn simulated_devices_and_python_robot_follow_every_rule() {
     futures::future::join(judge_simulated_devices(), judge_robot()).await;
 }
 
+#[tokio::test]
+async fn device_with_keys_ignores_forgeries_and_replays() {
+    for broker in AnyBroker::all() {
+        let _line = start_device("signed", &broker.url(), DeviceKind::Camera);
+        let report = judge_signed(&broker.url(), "signed", "device1", Hands::default(), &["R12", "R2.11"]).await;
+        assert_conforms(broker.name(), &report, &[]);
+    }
+}
+
 async fn judge_simulated_devices() {
     let brokers = AnyBroker::all();
     let pairs = brokers.iter().flat_map(|broker| KINDS.map(|kind| (broker, kind)));
     let judged = pairs.map(|(broker, (name, kind, other_kinds))| async move {
         let line = Arc::new(start_device(name, &broker.url(), kind));
-        let report = judge(&broker.url(), name, "device1", hands(&line)).await;
+        let report = judge_signed(&broker.url(), name, "device1", hands(&line), &[]).await;
         (format!("{name} over {}", broker.name()), report, other_kinds)
     });
     for (name, report, other_kinds) in futures::future::join_all(judged).await {
@@ -96,7 +106,8 @@ async fn judge_robot() {
     });
     let reports = futures::future::join_all(judged).await;
     for (broker, report) in brokers.iter().zip(&reports) {
-        assert_conforms(broker.name(), report, KINDS[0].2);
+        // The robot does not verify signatures.
+        assert_conforms(broker.name(), report, &[KINDS[0].2, &["R12.1", "R12.2", "R12.3", "R12.4"]].concat());
     }
 }
 

@@ -2,6 +2,7 @@
 
 use brigade_conform::{Error, Finding, Hands, Options, Report, Verdict, run};
 use brigade_net::tls::Dialer;
+use brigade_protocol::signature::SigningKey;
 use brigade_protocol::{DeviceId, Id};
 
 /// Checks a device against all rules.
@@ -18,16 +19,30 @@ pub async fn try_to_judge(
     hands: Hands,
     only: &[&str],
 ) -> Result<Report, Error> {
-    let options = Options {
+    run(options(broker, kitchen, device, only), hands, |_: &Finding| {}).await
+}
+
+pub fn signing_key() -> SigningKey {
+    "01".repeat(32).parse().unwrap()
+}
+
+/// Like `try_to_judge`, but signs all messages with `signing_key`.
+pub async fn judge_signed(broker: &str, kitchen: &str, device: &str, hands: Hands, only: &[&str]) -> Report {
+    let options = Options { signing_key: Some(signing_key()), ..options(broker, kitchen, device, only) };
+    run(options, hands, |_: &Finding| {}).await.unwrap_or_else(|error| panic!("{device} of {kitchen}: {error}"))
+}
+
+fn options(broker: &str, kitchen: &str, device: &str, only: &[&str]) -> Options {
+    Options {
         broker: broker.to_owned(),
         credentials: None,
+        signing_key: None,
         dialer: Dialer::plain(),
         kitchen: kitchen.parse::<Id>().unwrap(),
         device: device.parse::<DeviceId>().unwrap(),
         only: only.iter().map(|id| (*id).to_owned()).collect(),
         patience_ms: 30_000,
-    };
-    run(options, hands, |_: &Finding| {}).await
+    }
 }
 
 /// Returns the findings for failed rules as text.

@@ -1,0 +1,37 @@
+//! Binds client IDs to users. A broker disconnects a client when another one connects with the same ID, so a user must never get another
+//! user's ID. `access_control` calls this module.
+//!
+//! Names of kitchens and devices may contain dots and dashes, so prefixes and suffixes prove nothing. The access rules determine which
+//! kitchen a user belongs to.
+
+use super::access::AccessFiles;
+
+/// Returns true if `user` may connect with `client_id`. Besides the IDs of the device protocol, each user has `USER` and `USER:ANYTHING`.
+pub(super) fn belongs_to(files: &AccessFiles, client_id: &str, user: &str) -> bool {
+    if let Some(device) = find_device(files, client_id) {
+        return device == user;
+    }
+    if files.hashes.keys().any(|known| is_node_of(files, client_id, known)) {
+        return is_node_of(files, client_id, user);
+    }
+    // The format of the password file rules out colons in user names.
+    client_id.split(':').next() == Some(user)
+}
+
+/// Returns the enrolled device whose client ID this is: `KITCHEN.DEVICE`.
+fn find_device<'a>(files: &AccessFiles, client_id: &'a str) -> Option<&'a str> {
+    client_id.match_indices('.').find_map(|(at, _)| {
+        let (kitchen, device) = (&client_id[..at], &client_id[at + 1..]);
+        let topic = format!("brigade/v1/{kitchen}/{device}/conn");
+        (files.hashes.contains_key(device) && files.rules.may_write(device, &topic)).then_some(device)
+    })
+}
+
+/// Returns true if the client ID is `brigade-KITCHEN-NODE`, and `user` is that node's own user or a user that the nodes share.
+fn is_node_of(files: &AccessFiles, client_id: &str, user: &str) -> bool {
+    let parts = client_id.strip_prefix("brigade-").and_then(|rest| rest.rsplit_once('-'));
+    parts.is_some_and(|(kitchen, node)| {
+        user.strip_prefix("controller@").is_none_or(|own| own == node)
+            && files.rules.may_write(user, &format!("brigade/v1/{kitchen}/ctl/leader"))
+    })
+}

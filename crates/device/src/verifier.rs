@@ -1,0 +1,46 @@
+//! Rejects forged and replayed messages before they reach the session (rule 12). A rejected message must change nothing.
+//!
+//! `runtime` calls it. Firmware that uses `Session` with another MQTT library must call it too.
+
+use std::collections::BTreeMap;
+
+use brigade_protocol::signature::{self, PublicKey, Rejection};
+use brigade_protocol::{AllCmd, EPOCH_MAX, Epoch, Leaf, Message, ZoneOp};
+
+/// Verifies a device's incoming messages, from power-up to power-down.
+#[derive(Debug)]
+pub struct Verifier {
+    keys: Vec<PublicKey>,
+    /// Epoch and counter of the latest message on each topic. MQTT preserves the order of messages only within a topic.
+    latest: BTreeMap<Leaf, (Epoch, u64)>,
+}
+
+impl Verifier {
+    /// Creates a verifier that trusts each of these keys.
+    pub fn new(keys: Vec<PublicKey>) -> Self {
+        Self { keys, latest: BTreeMap::new() }
+    }
+
+    /// Checks a message. `fence` is `Session::fence`. The caller must check that the device subscribed to `topic`, because a broker can
+    /// deliver any topic.
+    pub fn check_message(&mut self, fence: Epoch, topic: &str, leaf: Leaf, payload: &[u8]) -> Result<(), Rejection> {
+        let counter = signature::verify(&self.keys, topic, payload)?;
+        // The session refuses unreadable messages and invalid epochs. `ctl/leader` is retained, so it arrives again on each connection.
+        let Ok(message) = Message::decode(leaf, payload) else { return Ok(()) };
+        match message.epoch().filter(|epoch| (fence..=EPOCH_MAX).contains(epoch) && leaf != Leaf::Leader) {
+            Some(epoch) => self.reject_replay(&message, (epoch, counter)),
+            None => Ok(()),
+        }
+    }
+
+    fn reject_replay(&mut self, message: &Message, position: (Epoch, u64)) -> Result<(), Rejection> {
+        let precedes = |leaf| self.latest.get(&leaf).is_some_and(|latest| position <= *latest);
+        // A device that has rebooted or was offline knows of a hold only from its lease. An old resume must not end that hold.
+        let is_resume = matches!(message, Message::AllCmd(AllCmd { op: ZoneOp::Resume, .. }));
+        if precedes(message.leaf()) || (is_resume && precedes(Leaf::Lease)) {
+            return Err(Rejection::Replayed);
+        }
+        self.latest.insert(message.leaf(), position);
+        Ok(())
+    }
+}

@@ -1,0 +1,99 @@
+//! Checks that the device ignores forged and replayed messages (rule 12), and epochs that no controller can reach.
+
+use super::super::bench::Bench;
+use super::super::{Stop, expect, skip};
+use brigade_mqtt::{Publication, Qos};
+use brigade_protocol::signature::{SigningKey, sign};
+use brigade_protocol::{AllCmd, Cmd, EPOCH_MAX, Epoch, Leader, LeaderState, Leaf, Lease, Message, Op, Topic, ZoneOp};
+
+impl Bench {
+    fn require_key(&self) -> Result<SigningKey, Stop> {
+        self.options.signing_key.clone().map_or_else(|| skip("this check needs --signing-key-file"), Ok)
+    }
+
+    /// Returns a topic and an unsigned payload for each kind of message. They change nothing except the device's epoch.
+    fn build_messages(&mut self, epoch: Epoch) -> [(String, Vec<u8>); 4] {
+        let cmd = Cmd { epoch, ..self.cmd(Op::StateGet) };
+        let own = |leaf| Topic::Device(self.options.device.clone(), leaf);
+        let messages: [(Topic, Message); 4] = [
+            (Topic::All, AllCmd { id: cmd.id, epoch, idx: cmd.idx, op: ZoneOp::Resume, zone: None }.into()),
+            (Topic::Leader, Leader { epoch, node: 1, st: LeaderState::Up, brokers: Vec::new() }.into()),
+            (own(Leaf::Lease), Lease { epoch, ..self.lease_of_latest(&[]) }.into()),
+            (own(Leaf::Cmd), cmd.into()),
+        ];
+        messages.map(|(topic, message)| (topic.name(&self.options.kitchen), message.encode()))
+    }
+
+    /// Sends a payload with a higher epoch, and fails if the device adopts that epoch.
+    async fn expect_ignored(&mut self, topic: &str, payload: Vec<u8>, flaw: &str) -> Result<(), Stop> {
+        self.publish_as(Publication::new(topic, payload, Qos::AtLeastOnce));
+        let fence = self.fresh_state().await?.fence.epoch;
+        expect(fence <= self.epoch, || {
+            (format!("a message {flaw} on {topic} to be ignored"), format!("fence.epoch {fence}"))
+        })
+    }
+
+    /// Calls `send`, which signs one message with `counter` instead of the next counter.
+    fn send_with_counter(&mut self, counter: u64, send: impl FnOnce(&mut Self)) {
+        let latest = std::mem::replace(&mut self.counter, counter - 1);
+        send(self);
+        self.counter = latest;
+    }
+}
+
+pub(super) async fn forged_messages_are_ignored(bench: &mut Bench) -> Result<(), Stop> {
+    let result = send_forgeries(bench, &bench.require_key()?).await;
+    // A faulty device has adopted the forged epoch, and would refuse all later checks.
+    bench.next_epoch();
+    result
+}
+
+async fn send_forgeries(bench: &mut Bench, key: &SigningKey) -> Result<(), Stop> {
+    let other_key = brigade_net::secret::draw("").parse().expect("any 32 bytes are a key");
+    for (topic, payload) in bench.build_messages(Epoch(bench.epoch.0 + 1)) {
+        let forgeries = [
+            ("signed with another key", sign(&other_key, &topic, &payload, u64::MAX)),
+            ("signed for another topic", sign(key, "brigade/v1/other/all/cmd", &payload, u64::MAX)),
+            ("changed after signing", [b"{\"x\":1,", &sign(key, &topic, &payload, u64::MAX)[1..]].concat()),
+            ("without a signature", payload),
+        ];
+        for (flaw, forgery) in forgeries {
+            bench.expect_ignored(&topic, forgery, flaw).await?;
+        }
+    }
+    Ok(())
+}
+
+pub(super) async fn message_with_used_counter_is_ignored(bench: &mut Bench) -> Result<(), Stop> {
+    bench.require_key()?;
+    bench.instruct(Op::StateGet);
+    let hold = bench.cmd(Op::Hold);
+    bench.send_with_counter(bench.counter, |bench| bench.send_cmd(&hold));
+    bench.fresh_state().await?;
+    bench.expect_held(false, "the hold has the same counter as the previous instruction")
+}
+
+pub(super) async fn resume_older_than_lease_is_ignored(bench: &mut Bench) -> Result<(), Stop> {
+    bench.require_key()?;
+    bench.counter += 1;
+    let (before_lease, idx) = (bench.counter, bench.next_idx());
+    bench.answers.held = true;
+    bench.expect_hold(true, "after a lease with held: true").await?;
+    bench.answers.is_on = false;
+    bench.send_with_counter(before_lease, |bench| bench.send_all_cmd(ZoneOp::Resume, idx, None));
+    bench.fresh_state().await?;
+    bench.expect_held(true, "the resume has a lower counter than the lease")
+}
+
+pub(super) async fn facts_list_trusted_keys(bench: &mut Bench) -> Result<(), Stop> {
+    let (key, listed) = (bench.require_key()?.public_key(), &bench.facts().controller_keys);
+    expect(listed.contains(&key), || (format!("{key} in controller_keys"), format!("{} other keys", listed.len())))
+}
+
+pub(super) async fn unreachable_epoch_is_ignored(bench: &mut Bench) -> Result<(), Stop> {
+    for (topic, payload) in bench.build_messages(Epoch(EPOCH_MAX.0 + 1)) {
+        let payload = bench.sign_payload(&topic, payload);
+        bench.expect_ignored(&topic, payload, "with the epoch 2^53").await?;
+    }
+    Ok(())
+}
