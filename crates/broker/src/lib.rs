@@ -6,6 +6,7 @@
 
 mod access;
 mod access_control;
+mod client_id;
 mod front;
 mod login;
 pub mod password;
