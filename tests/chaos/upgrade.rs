@@ -1,7 +1,7 @@
 //! Upgrades a kitchen to a release with a newer rules version, one node at a time, while clients place orders. During the upgrade, replicas
 //! of both releases apply the same log.
 //!
-//! `rules_max` limits the current program to the previous rules version, so that it acts as the older release. To test a real older release,
+//! `rules_max` limits the current program to an earlier rules version, so that it acts as the older release. To test a real older release,
 //! set `CHAOS_OLD_PROGRAM` to its path.
 
 use std::collections::BTreeMap;
@@ -16,11 +16,14 @@ use crate::harness::{Brokers, Plan, TestKitchen};
 /// The second-newest rules version.
 const PREVIOUS: u32 = Rules::NEWEST.0 - 1;
 
+/// Rules version of the last release, which lacks the request in `send_new_request`.
+const RELEASED: u32 = Rules::SAFE_FOOD.0 - 1;
+
 fn rules_version(kitchen: &TestKitchen) -> u64 {
     kitchen.wait_for("a replica reports its rules version", |d| d.get("/v1/cluster")?["rules"].as_u64())
 }
 
-/// Sends a request that requires the newest rules version. It changes nothing, because the device does not exist.
+/// Sends a request that requires a rules version above `RELEASED`. It changes nothing, because the device does not exist.
 fn send_new_request(kitchen: &TestKitchen) -> (u16, String) {
     let reply = kitchen.send(Method::POST, kitchen.leader(), "/v1/devices/nobody/heat-off", &json!({}));
     (reply.status, reply.problem())
@@ -28,7 +31,7 @@ fn send_new_request(kitchen: &TestKitchen) -> (u16, String) {
 
 #[test]
 fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
-    let plan = Plan { rules_max: Some(PREVIOUS), brokers: Brokers::Mosquitto(1), ..Plan::default() };
+    let plan = Plan { rules_max: Some(RELEASED), brokers: Brokers::Mosquitto(1), ..Plan::default() };
     let mut kitchen = TestKitchen::with_orders(&plan, 2);
     kitchen.start_guests(2);
     kitchen.wait_until_baking();
@@ -36,7 +39,7 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
     for node in followers {
         assert_eq!(
             rules_version(&kitchen),
-            u64::from(PREVIOUS),
+            u64::from(RELEASED),
             "the rules version changed before all nodes were upgraded"
         );
         kitchen.upgrade(node);
@@ -46,7 +49,7 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
         let members = d.get("/v1/cluster")?["members"].as_array()?.clone();
         members.into_iter().find(|m| m["node"] == leader)?["rules"].as_u64()
     });
-    assert_eq!(old, u64::from(PREVIOUS), "the old node must be listed with its rules version");
+    assert_eq!(old, u64::from(RELEASED), "the old node must be listed with its rules version");
     // A real older release does not have this route at all.
     let expected = std::env::var("CHAOS_OLD_PROGRAM").map_or((409, "rules-too-old"), |_| (404, "unknown-route"));
     assert_eq!(send_new_request(&kitchen), (expected.0, expected.1.to_owned()));
