@@ -2,8 +2,8 @@
 
 use brigade_kitchen::recipe::Gate;
 use brigade_kitchen::{
-    Action, Ages, Command, CommandResult, DeviceKind, Directive, Job, Mode, Op, PizzaState as S, Question, Recipe,
-    Refusal, Reply, Report, Spoiled, TaskState,
+    Action, Ages, Command, CommandResult, DeviceKind, Directive, Job, Life, Mode, Op, PizzaState as S, Question,
+    Recipe, Refusal, Reply, Report, Spoiled, TaskState,
 };
 
 use crate::line::{Line, quick};
@@ -191,7 +191,11 @@ fn loaded_oven_may_wait_briefly_for_its_lease() {
 fn missing_pizza_gets_bake_start_from_oven_after_unmeasured_downtime() {
     let mut line = running(Job::Load);
     line.device("oven1").faults.mute = u32::MAX;
-    line.until_state(S::Uncertain);
+    line.until("the robot has loaded the pizza", |l| l.pizza().transfer_by.is_some());
+    line.outage(7_000);
+    line.judge(&"oven1".parse().expect("a valid ID"), Life::Suspect);
+    line.tenure(Command::DeadlinesDue);
+    assert_eq!(line.state(), Some(S::Uncertain));
     line.take_charge(false);
     // The kitchen's clock stood still, so the bake seems to have begun before the load, at time 0.
     let began_ms = line.now;
