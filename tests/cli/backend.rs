@@ -37,7 +37,7 @@ fn token_revoked_by_command_is_rejected_by_running_backend() {
 #[test]
 fn commands_reject_invalid_names_and_shared_tokens() {
     let dir = tempfile::tempdir().unwrap();
-    assert_eq!(run_backend(dir.path(), &["register", ".."]).code(), 1);
+    assert_eq!(run_backend(dir.path(), &["register", ".."]).code(), 2);
     assert_eq!(run_backend(dir.path(), &["token", "--role", "client", "--name", "ann: bob"]).code(), 1);
     std::fs::write(dir.path().join("token"), run_backend(dir.path(), &["register", "k1"]).stdout).unwrap();
     let shared = run_backend(dir.path(), &["register", "k2", "--token-file", "token"]);

@@ -43,6 +43,7 @@ fn unsigned_device_joins_only_if_allowed_and_survives_upgrade() {
     site.configure("#signing_key_file", "signing_key_file");
     site.configure("name = \"controller\",", "");
     site.configure("controller-password", "nodes/password-1");
+    site.configure("[tls]", &format!("[tls]\ncluster_secret_file = {:?}", site.path("certs/cluster-secret")));
     assert!(!site.check_node().stdout.contains("UNSAFE"));
     let (node, _late) = (site.start_node(), site.start_device("late"));
     site.wait_for_fence("old", epoch);
