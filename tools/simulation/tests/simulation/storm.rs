@@ -1,6 +1,7 @@
 //! Random faults. The seed determines their kind, frequency and duration, so some runs have many faults and some have none.
 
 use brigade_device_sim::sim::Faults;
+use brigade_kitchen::DeviceKind;
 use brigade_kitchen::Millis;
 
 use crate::agenda::Event;
@@ -209,6 +210,7 @@ impl Simulation {
             }
             4 => self.press_stop(device),
             5 => self.plug_in_twin(),
+            6 | 7 if LINE[device].1 == DeviceKind::Camera => self.blur_camera(device),
             _ => {
                 let faults = self.random_faults();
                 self.trace.note(|| format!("!! {} {faults:?}", self.devices[device].id));
@@ -217,6 +219,13 @@ impl Simulation {
                 self.repair_later(Fault::Bad(device), 1_000, 90_000);
             }
         }
+    }
+
+    /// Makes a camera give wrong and unsure verdicts, for long enough that several pizzas pass it.
+    fn blur_camera(&mut self, device: usize) {
+        self.trace.note(|| format!("!! {} is blurred", self.devices[device].id));
+        self.devices[device].knobs.change(|f| (f.wrong_verdict_pct, f.unsure_pct) = (30, 30));
+        self.repair_later(Fault::Bad(device), 60_000, 300_000);
     }
 
     pub fn lose_power(&mut self, device: usize) {
@@ -235,15 +244,14 @@ impl Simulation {
 
     fn random_faults(&mut self) -> Faults {
         let mut faults = Faults::default();
-        match self.chance.below(8) {
+        match self.chance.below(7) {
             0 => faults.silent = true,
             1 => faults.slow_pct = self.chance.between(60, 300) as u32,
             2 => faults.stuck = true,
             3 => faults.refuse = true,
             4 => faults.fail = true,
             5 => faults.double_report = true,
-            6 => faults.lost_reports = self.chance.between(1, 30) as u32,
-            _ => (faults.wrong_verdict_pct, faults.unsure_pct) = (20, 30),
+            _ => faults.lost_reports = self.chance.between(1, 30) as u32,
         }
         faults
     }
