@@ -96,7 +96,7 @@ impl Kitchen {
             Some(Place { device: d.id.clone(), lane })
         };
         let gripper = self.devices.values().find_map(gripper);
-        if let Some(gripper) = gripper {
+        if let Some(gripper) = gripper.filter(|_| !self.is_off_limits(&place)) {
             let params = Params { ms, oven: Some(place.clone()), ..Params::default() };
             let start = self.start(Job::Discard, vec![gripper, place], params);
             self.open_attempt(gone, start);

@@ -193,8 +193,10 @@ impl Kitchen {
             }
             PizzaState::Baked => {
                 let left = pizza.burn_at.map(|at| at.saturating_sub(now));
+                let is_held = pizza.oven.as_ref().is_some_and(|slot| self.is_off_limits(slot));
+                let awaited = if is_held { "its oven to be resumed" } else { "a robot" };
                 let text =
-                    format!("{id} is waiting for a robot, and burns in {}", left.map_or("-".to_owned(), seconds));
+                    format!("{id} is waiting for {awaited}, and burns in {}", left.map_or("-".to_owned(), seconds));
                 why("awaits-robot", text, left)
             }
             state => {

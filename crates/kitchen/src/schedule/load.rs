@@ -39,7 +39,9 @@ impl Kitchen {
                 None => self.abandon_bake(pizza.id),
                 // The oven is lost, so the bake can't be cancelled, and no other oven may bake this pizza.
                 Some((AttemptState::Unknown, _)) => self.discard(pizza.id, Spoiled::BakeFailed, true),
-                Some((AttemptState::Accepted, false)) if pizza.exit.is_none() => self.abandon_bake(pizza.id),
+                Some((AttemptState::Accepted, false)) if pizza.exit.is_none() || self.is_off_limits(&slot) => {
+                    self.abandon_bake(pizza.id)
+                }
                 Some((AttemptState::Accepted, false)) if self.lane_is_ready(&gripper, pizza.id) => {
                     self.open_load(&pizza, gripper, slot);
                 }

@@ -10,6 +10,7 @@
 //! - `choose`: which pizza has the lowest cost
 //! - `prep`, `load`, `unload`, `timed_unload`, `shelve`: start the steps
 //! - `exits`: reservations, their replacement, and the check for the loss of a robot
+//! - `off_limits`: ovens and shelves that robots must not reach into
 //! - `limit`: the highest possible rate
 //! - `forecast`: quotes for new orders
 //! - `explain`: the reasons why devices and pizzas are waiting
@@ -21,6 +22,7 @@ pub mod forecast;
 pub mod limit;
 mod line;
 mod load;
+mod off_limits;
 mod plan;
 mod prep;
 mod shelve;
@@ -57,6 +59,7 @@ impl Kitchen {
             // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
             self.remake_missing_pizzas();
             self.pass_gates();
+            self.cancel_off_limits_transfers();
             // Replace lost exits before anything is loaded: no pizza goes into an oven without one.
             self.renew_exits();
             self.open_loads();

@@ -15,7 +15,9 @@ impl Kitchen {
         if !able || !self.saves_another(&gripper.device, pizza, recipe) {
             return false;
         }
-        let Some(slot) = self.free_shelf_slots().into_iter().next() else { return false };
+        let Some(slot) = self.free_shelf_slots().into_iter().find(|slot| !self.is_off_limits(slot)) else {
+            return false;
+        };
         let params = Params { ms: recipe.transfer_ms, shelf: Some(slot.clone()), ..Params::default() };
         let start = self.start(Job::Shelve, vec![gripper.clone(), slot], params);
         self.open_attempt(pizza.id, start);
@@ -42,6 +44,9 @@ impl Kitchen {
         for id in self.shelved() {
             let Some(pizza) = self.pizzas.get(&id).cloned() else { continue };
             let (Some(recipe), Some(slot)) = (self.recipe_of(&pizza), pizza.place().cloned()) else { continue };
+            if self.is_off_limits(&slot) {
+                continue;
+            }
             let idle = |d: &Device| {
                 let able = self.may_begin(d) && d.facts.can(Action::Unload) && d.facts.can(Action::Finish);
                 let lane = able.then(|| d.free_lane()).flatten()?;

@@ -45,7 +45,7 @@ impl Kitchen {
         }
         let bake = self.attempts.latest(pizza.id, Job::Bake).filter(|bake| self.ends_on_time(bake))?;
         let slot = bake.lane();
-        self.lane(slot).filter(|lane| lane.busy.len() == 1 && lane.blocked.is_none())?;
+        self.lane(slot).filter(|lane| lane.busy.len() == 1 && lane.blocked.is_none() && !self.is_off_limits(slot))?;
         let recipe = self.recipes.get(&pizza.recipe)?;
         let gripper = self.unloader(pizza, recipe)?;
         let robot = self.devices.get(&gripper.device).filter(|robot| self.may_unload_on_timer(robot, bake, recipe))?;

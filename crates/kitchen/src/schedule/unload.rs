@@ -34,7 +34,7 @@ impl Kitchen {
         let mut baked = self.in_state(PizzaState::Baked);
         baked.sort_by_key(|p| (self.is_doomed(p), p.burn_at, p.id));
         for pizza in baked {
-            let Some(slot) = pizza.oven.clone() else { continue };
+            let Some(slot) = pizza.oven.clone().filter(|slot| !self.is_off_limits(slot)) else { continue };
             let only_baked = |a: &AttemptId| a.task == TaskId { pizza: pizza.id, job: Job::Bake };
             let untouched = self.lane(&slot).is_some_and(|l| l.busy.iter().all(only_baked));
             let Some(recipe) = self.recipe_of(&pizza).filter(|_| untouched) else { continue };

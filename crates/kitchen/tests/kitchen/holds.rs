@@ -1,9 +1,10 @@
 //! Tests that holds outlast emergency stops, reboots and restores. tests/http/holds.rs tests the requests of other people.
 
 use brigade_kitchen::holds::HOLDS_MAX;
-use brigade_kitchen::{Command, Directive, HoldTarget, Refusal, Reply, Rules};
+use brigade_kitchen::{Command, Directive, HoldTarget, PizzaState, Refusal, Reply, Rules};
 
 use crate::line::Line;
+use crate::safe_food::{baking, discards, ends_ready};
 
 fn set_hold(line: &mut Line, actor: &str, held: bool) -> Reply {
     line.request(Command::HoldZone { zone: String::new(), held, actor: actor.to_owned() })
@@ -73,4 +74,38 @@ fn holds_beyond_limit_are_refused() {
     let mut line = Line::bare();
     let added = (0..2 * HOLDS_MAX).filter(|n| set_hold(&mut line, &n.to_string(), true) == Reply::Done).count();
     assert_eq!(added, HOLDS_MAX);
+}
+
+#[test]
+fn held_oven_is_unloaded_only_after_resume() {
+    let mut line = baking(1, 1, 1);
+    line.direct("a1", Directive::Hold);
+    line.until_state(PizzaState::Baked);
+    line.direct("oven1", Directive::Hold);
+    line.direct("a1", Directive::Resume);
+    line.pass(15_000);
+    assert_eq!(line.known("a1").successes_total, 0);
+    line.direct("oven1", Directive::Resume);
+    ends_ready(&mut line);
+    assert_eq!(discards(&line), []);
+}
+
+#[test]
+fn burnt_pizza_in_held_oven_is_left_to_person() {
+    let mut line = baking(1, 1, 1);
+    line.direct("oven1", Directive::Hold);
+    line.pass(120_000);
+    assert_eq!(line.known("a1").successes_total, 0);
+    assert!(!line.questions().is_empty());
+    line.assert_sound();
+}
+
+#[test]
+fn hold_on_oven_cancels_load_that_has_not_started() {
+    let mut line = Line::new(1, 2, 1, 0);
+    line.order("o1", &["plain"]);
+    line.until_state(PizzaState::Loading);
+    line.direct("oven1", Directive::Hold);
+    ends_ready(&mut line);
+    assert_eq!((line.known("oven1").successes_total, discards(&line)), (0, vec![]));
 }

@@ -91,3 +91,11 @@ fn unload_that_expired_during_outage_is_cancelled_at_takeover() {
     let unload = line.kitchen().attempts().find(|attempt| attempt.id.task.job == Job::Unload);
     assert!(unload.is_some_and(|unload| unload.cancel.is_some()), "{unload:?}");
 }
+
+#[test]
+fn hold_on_oven_cancels_timed_unload() {
+    let (mut line, _) = with_waiting_robot();
+    line.direct("oven1", Directive::Hold);
+    line.pass(2_000);
+    assert_eq!(waiting_robot(&line), None);
+}

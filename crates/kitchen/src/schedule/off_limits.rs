@@ -1,0 +1,28 @@
+//! Keeps robots out of ovens and shelves that are on hold or in maintenance, because a person may be working there. Since rules
+//! version 4.
+//!
+//! A transfer that has started is completed, so that the arm does not stop inside a hot oven.
+
+use crate::attempt::Attempt;
+use crate::device::Standing;
+use crate::pizza::Place;
+use crate::report::AttemptId;
+use crate::{Kitchen, Rules};
+
+impl Kitchen {
+    /// Returns true if no robot may reach into this place.
+    pub(crate) fn is_off_limits(&self, place: &Place) -> bool {
+        let in_maintenance = || self.devices.get(&place.device).is_some_and(|d| d.standing == Standing::Maintenance);
+        self.rules() >= Rules::OWNED_HOLDS && (self.is_held(&place.device) || in_maintenance())
+    }
+
+    /// Cancels transfers that have not started and would reach into such a place.
+    pub(super) fn cancel_off_limits_transfers(&mut self) {
+        let reaches_in = |a: &&Attempt| a.touches.iter().any(|p| p.device != a.device && self.is_off_limits(p));
+        let waiting = self.attempts.values().filter(|attempt| attempt.started_at.is_none());
+        let ids: Vec<AttemptId> = waiting.filter(reaches_in).map(|attempt| attempt.id).collect();
+        for id in ids {
+            self.request_cancel(id);
+        }
+    }
+}
