@@ -72,7 +72,8 @@ impl Backend {
     async fn check_name(&self, holder: &Holder) -> Result<(), TokenError> {
         let Err(invalid) = token::check_name(&holder.name) else { return Ok(()) };
         let filter = OrderFilter { owner: Some(holder.owner()), limit: 1, ..OrderFilter::default() };
-        let may_keep = holder.role == Role::Client && !holder.name.contains(|c: char| c == ':' || c.is_control());
+        let may_keep = holder.role == Role::Client
+            && !holder.name.contains(|c: char| c == ':' || brigade_types::text::is_control(c));
         if may_keep && !self.store().orders(&filter).await?.is_empty() { Ok(()) } else { Err(invalid.into()) }
     }
 

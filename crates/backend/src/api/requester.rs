@@ -11,8 +11,8 @@ use utoipa::openapi::{OpenApi, PathItem};
 use brigade_web::access::token::format_actor;
 
 use crate::access::Caller;
-use crate::input::is_control;
 use crate::store::AuditEntry;
+use brigade_types::text::is_control;
 
 use super::extract::key_of;
 use super::problems::{Kind, Problem};
