@@ -5,9 +5,9 @@ use std::time::Duration;
 use brigade_net::clock::wall_ms;
 use brigade_web::access::{Bucket, Credential, Gate, Limiter, token};
 
-use super::shares::Shares;
 use super::store::{self, Error, Holder, Role, TokenRow};
 use super::{Backend, Options};
+use brigade_web::shares::Shares;
 
 /// Name given to callers that authenticate with `operator_token`.
 const CONFIGURED_OPERATOR: &str = "operator";

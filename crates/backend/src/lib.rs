@@ -27,7 +27,6 @@ pub mod order;
 mod placing;
 mod poll;
 pub mod routing;
-mod shares;
 mod signals;
 pub mod store;
 mod tokens;

@@ -10,6 +10,7 @@ pub mod extract;
 mod host;
 mod problem;
 mod serve;
+pub mod shares;
 mod stream;
 pub mod telemetry;
 pub mod timestamp;

@@ -14,9 +14,9 @@ use tokio::time::{Instant, timeout};
 
 use crate::Backend;
 use crate::access::Caller;
-use crate::shares::Place;
 use crate::store::{HistoryRow, OrderRow};
 use brigade_protocol as protocol;
+use brigade_web::shares::Place;
 use brigade_web::{IDLE, event_stream, last_event_id};
 
 use super::extract::{Client, Id};

@@ -71,7 +71,7 @@ pub async fn ask(
     Query(wait): Query<Wait>,
 ) -> Result<axum::Json<ExchangeRequest>, Problem> {
     change_limits(&api)?;
-    let _share = api.0.shares.take(&caller)?;
+    let _share = super::shares::take(&api.0.shares, &caller)?;
     let until = Instant::now() + Duration::from_millis(wait.wait_ms.min(WAIT_MS_MAX));
     let mut applied = api.node().applied_watch();
     while api.node().with_kitchen(|k| k.feed().next().is_none()) {

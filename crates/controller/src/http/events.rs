@@ -28,9 +28,9 @@ use super::extract::{Consistency, Query};
 use super::health;
 use super::problems::{Kind, Problem};
 use super::recent::Line;
-use super::shares::Share;
 use super::views::event::{EventMessage, EventPage};
 use super::{Api, STREAMS_MAX};
+use brigade_web::shares::Place;
 
 /// Path of the events endpoint. Streams and polls have their own timeouts.
 pub const PATH: &str = "/v1/events";
@@ -104,7 +104,7 @@ pub async fn events(
 ) -> Result<Response, Problem> {
     let after = last_event_id(&headers, "a log index")?.or(query.after);
     let after = after.unwrap_or_else(|| api.node().applied_index());
-    let tail = Tail::new(&api, after, query.consistency, api.0.shares.take(&caller)?);
+    let tail = Tail::new(&api, after, query.consistency, super::shares::take(&api.0.shares, &caller)?);
     tail.check().await?;
     match query.wait {
         Some(wait_s) => poll(tail, wait_s, query.limit.unwrap_or(PAGE)).await,
@@ -190,11 +190,11 @@ struct Tail {
     applied: watch::Receiver<u64>,
     stop: CancellationToken,
     consistency: Consistency,
-    _share: Option<Share>,
+    _share: Option<Place>,
 }
 
 impl Tail {
-    fn new(api: &Api, after: u64, consistency: Consistency, share: Option<Share>) -> Self {
+    fn new(api: &Api, after: u64, consistency: Consistency, share: Option<Place>) -> Self {
         let stop = api.sources().stop.clone();
         Self { api: api.clone(), after, applied: api.node().applied_watch(), stop, consistency, _share: share }
     }

@@ -115,7 +115,7 @@ struct Inner {
     /// Permits for event streams. A stream can stay open indefinitely.
     streams: Arc<Semaphore>,
     /// Open streams and long polls for each token.
-    shares: shares::Shares,
+    shares: brigade_web::shares::Shares,
 }
 
 /// Maximum number of open event streams per replica. This is enough for screens and scripts, even if the number of streams doubles because another
@@ -145,7 +145,7 @@ impl Api {
             backups,
             recent: recent::Recent::default(),
             streams,
-            shares: shares::Shares::default(),
+            shares: brigade_web::shares::Shares::new(shares::SHARE_MAX),
         }));
         router
             .fallback(unknown_route)

@@ -1,52 +1,24 @@
 //! Keeps one token from using up a replica's connections and event streams.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use axum::extract::Request;
-use parking_lot::Mutex;
 
 use brigade_net::listener::{Owner, Slot};
+use brigade_web::shares::{Place, Shares};
 
 use super::STREAMS_MAX;
 use super::access::Caller;
 use super::problems::{Kind, Problem};
 
 /// Maximum number of open event streams and long polls for each token.
-const SHARE_MAX: usize = STREAMS_MAX / 8;
+pub const SHARE_MAX: usize = STREAMS_MAX / 8;
 
-/// The number of open event streams and long polls for each token that has any.
-#[derive(Clone, Default)]
-pub struct Shares(Arc<Mutex<BTreeMap<String, usize>>>);
-
-/// One event stream or long poll. It is counted until this value is dropped.
-pub struct Share {
-    shares: Shares,
-    token: String,
-}
-
-impl Shares {
-    /// Counts a stream or poll against the caller's token. Returns None if the API requires no tokens.
-    pub fn take(&self, caller: &Caller) -> Result<Option<Share>, Problem> {
-        let Some(token) = identify_token(caller) else { return Ok(None) };
-        let mut counts = self.0.lock();
-        let count = counts.entry(token.clone()).or_default();
-        if *count >= SHARE_MAX {
-            let detail = format!("this token has {SHARE_MAX} open streams and polls: close some, or use another token");
-            return Err(Problem::new(Kind::TooManyRequests, detail).retry_after(1));
-        }
-        *count += 1;
-        Ok(Some(Share { shares: self.clone(), token }))
-    }
-}
-
-impl Drop for Share {
-    fn drop(&mut self) {
-        let mut counts = self.shares.0.lock();
-        if let Some((token, count @ 2..)) = counts.remove_entry(&self.token) {
-            counts.insert(token, count - 1);
-        }
-    }
+/// Counts a stream or poll against the caller's token. Returns None if the API requires no tokens.
+pub fn take(shares: &Shares, caller: &Caller) -> Result<Option<Place>, Problem> {
+    let exhausted = || {
+        let detail = format!("this token has {SHARE_MAX} open streams and polls: close some, or use another token");
+        Problem::new(Kind::TooManyRequests, detail).retry_after(1)
+    };
+    identify_token(caller).map(|token| shares.take(token).ok_or_else(exhausted)).transpose()
 }
 
 /// Counts the request's connection against the caller's token.
