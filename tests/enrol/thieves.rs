@@ -227,3 +227,43 @@ fn stolen_broker_can_forge_reports_and_collect_leases_in_advance() {
     site.send(&thief, "robot1/state", forge_state(1, 0, true));
     site.wait_for_incident("emergency_stop");
 }
+
+/// Connects with MQTT 5 as user `controller@2`, sends one PUBLISH body, and waits until the broker closes the connection. `will` is a topic.
+const RAW_CLIENT: &str = r#"
+import socket, ssl, sys
+ca, address, password, will, properties = sys.argv[1:]
+text = lambda s: len(s).to_bytes(2, "big") + s.encode()
+def packet(kind, body):
+    n = len(body)
+    return bytes([kind, n] if n < 128 else [kind, n & 127 | 128, n >> 7]) + body
+host, port = address.rsplit(":", 1)
+link = ssl.create_default_context(cafile=ca).wrap_socket(socket.create_connection((host, int(port)), 30), server_hostname=host)
+login = text("brigade-k1-2") + b"\0" + text(will) + text("x") + text("controller@2") + text(password)
+link.sendall(packet(0x10, text("MQTT") + bytes([5, 0xC6, 0, 60, 0]) + login))
+try:
+    if link.recv(4096):
+        link.sendall(packet(0x30, text("brigade/v1/k1/all/cmd") + bytes.fromhex(properties)))
+        while link.recv(4096): pass
+        print("disconnected")
+except (ConnectionError, ssl.SSLEOFError): pass
+"#;
+
+#[test]
+fn malformed_message_disconnects_only_its_sender() {
+    let site = Site::with_line();
+    let password = site.enrol_second_node();
+    let _broker = site.broker(BrokerKind::Embedded);
+    let mut victim = site.connect_evil(&["all/cmd", "evil/cmd"]);
+    let send = |will: &str, properties: &str| {
+        let arguments = [&site.path("certs/ca.pem"), &site.broker, password.trim(), will, properties];
+        let output = std::process::Command::new("python3").args(["-c", RAW_CLIENT]).args(arguments).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    // These are a reason string and a session expiry interval. The victim receives only the sender's will.
+    for properties in ["041f000161", "051100000001"] {
+        assert_eq!(send("brigade/v1/k1/evil/cmd", properties), "disconnected\n");
+        assert_eq!(site.received(&mut victim, 1), ["evil/cmd"]);
+    }
+    assert_eq!(send("brigade/v1/k1/+/cmd", "00"), "", "a will topic with a wildcard must be refused");
+}

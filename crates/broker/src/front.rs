@@ -8,14 +8,16 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, copy, split};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, copy, split};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
 use brigade_net::listener::{Listener, Slot};
 use brigade_net::tls::Acceptor;
 
+use super::PACKET_BYTES_MAX;
 use super::login::forward_login;
+use super::packet::RawPacket;
 
 /// Timeout for a TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(5);
@@ -60,12 +62,12 @@ async fn forward_connection(
     slot: Slot,
     inside: SocketAddr,
 ) -> io::Result<()> {
-    let inside = timeout(LOGIN, forward_login(&mut outside, &slot, inside)).await??;
-    let (mut from_outside, mut to_outside) = split(outside);
+    let (inside, version) = timeout(LOGIN, forward_login(&mut outside, &slot, inside)).await??;
+    let (from_outside, mut to_outside) = split(outside);
     let (mut from_inside, mut to_inside) = inside.into_split();
     let inwards = async {
-        let carried = copy(&mut from_outside, &mut to_inside).await;
-        to_inside.shutdown().await.and(carried.map(drop))
+        let carried = forward_packets(from_outside, &mut to_inside, version).await;
+        to_inside.shutdown().await.and(carried)
     };
     let outwards = async {
         let carried = copy(&mut from_inside, &mut to_outside).await;
@@ -78,4 +80,19 @@ async fn forward_connection(
         ended = &mut inwards => timeout(CLOSE_DELAY, outwards).await.map_or(ended, |also| also),
         ended = &mut outwards => timeout(CLOSE_DELAY, inwards).await.map_or(ended, |also| also),
     }
+}
+
+/// Forwards a client's packets until it closes the connection or sends an invalid one.
+async fn forward_packets(
+    client: impl AsyncRead + Unpin,
+    broker: &mut (impl AsyncWrite + Unpin),
+    version: u8,
+) -> io::Result<()> {
+    let mut client = BufReader::new(client);
+    while !client.fill_buf().await?.is_empty() {
+        let packet = RawPacket::read(&mut client, PACKET_BYTES_MAX).await?;
+        packet.check_properties(version)?;
+        broker.write_all(&packet.bytes).await?;
+    }
+    Ok(())
 }

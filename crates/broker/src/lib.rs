@@ -9,6 +9,7 @@ mod access_control;
 mod client_id;
 mod front;
 mod login;
+mod packet;
 pub mod password;
 mod rules;
 #[doc(hidden)]
@@ -27,6 +28,9 @@ use brigade_net::tls::{Acceptor, Identity};
 
 pub use access::Access;
 use access_control::AccessControl;
+
+/// Maximum size of a packet from a client, in bytes.
+const PACKET_BYTES_MAX: u32 = 256 << 10;
 
 /// Timeout for broker startup and shutdown.
 const START_STOP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -196,7 +200,7 @@ fn config(options: &Options) -> BrokerConfig {
     let address = if has_front(options) { SocketAddr::from((Ipv4Addr::LOCALHOST, 0)) } else { options.address };
     let mut config = BrokerConfig::new()
         .with_bind_address(address)
-        .with_max_packet_size(256 * 1024)
+        .with_max_packet_size(PACKET_BYTES_MAX as usize)
         .with_storage(storage)
         .with_sys_topics_enabled(false);
     // `guarded` installs the access control before the broker accepts any connection.
