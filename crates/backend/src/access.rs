@@ -46,6 +46,11 @@ impl Caller {
         self.id().unwrap_or_default().to_owned()
     }
 
+    /// Returns true for the token from the configuration.
+    pub fn is_root(&self) -> bool {
+        self.token.is_none()
+    }
+
     /// Shortens a wait, so that it ends when the token expires.
     pub fn limit_wait(&self, wait: Duration) -> Duration {
         self.ends_wall().map_or(wait, |ends| wait.min(Duration::from_millis(ends.saturating_sub(wall_ms()))))

@@ -54,6 +54,13 @@ impl<S: Send + Sync> FromRequestParts<S> for Operator {
     }
 }
 
+/// Fails unless the caller has the token from the configuration. Otherwise, a thief could keep access by issuing new tokens.
+pub fn require_root(caller: &Caller) -> Result<(), Problem> {
+    let detail =
+        "only operator_token can issue tokens: use it, or run `brigade backend token` or `brigade backend register`";
+    if caller.is_root() { Ok(()) } else { Err(Problem::new(Kind::Forbidden, detail)) }
+}
+
 /// Builds the 403 response for a token with the wrong role, and logs it as a possible unauthorized access attempt.
 pub fn forbidden(holder: &Holder, needed: &str) -> Problem {
     let (role, name) = (holder.role.as_str(), &holder.name);

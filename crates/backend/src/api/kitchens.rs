@@ -15,7 +15,7 @@ use crate::store::{self, AuditEntry, Holder, KitchenRow, Mode, Registration, Rol
 use crate::{Backend, check_new_id};
 use brigade_protocol as protocol;
 
-use super::extract::{Client, Id, Json, Operator};
+use super::extract::{Client, Id, Json, Operator, require_root};
 use super::problems::{Kind, Problem};
 use super::tokens::NO_STORE;
 use super::views::KitchenView;
@@ -71,7 +71,7 @@ pub struct KitchenTokenView {
 )]
 pub async fn put(
     State(backend): State<Backend>,
-    Operator(_): Operator,
+    Operator(operator): Operator,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     Json(new): Json<NewKitchen>,
@@ -81,6 +81,7 @@ pub async fn put(
     }
     if backend.store().kitchen(&id).await?.is_none() {
         check_new_id(&id)?;
+        require_root(&operator)?;
     }
     let registration = Registration {
         id: id.clone(),
@@ -90,7 +91,7 @@ pub async fn put(
         urls: new.urls,
         api_token: new.api_token.unwrap_or_default(),
     };
-    if backend.register(registration, entry.clone()).await? {
+    if backend.register(registration, entry.clone()).await? && operator.is_root() {
         let token = backend.renew_token(&id, entry).await?;
         return Ok((StatusCode::CREATED, NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token }))
             .into_response());
@@ -124,11 +125,12 @@ fn fault(new: &NewKitchen) -> Option<String> {
 )]
 pub async fn renew_token(
     State(backend): State<Backend>,
-    Operator(_): Operator,
+    Operator(operator): Operator,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
 ) -> Result<Response, Problem> {
     find(&backend, &id).await?;
+    require_root(&operator)?;
     let token = backend.renew_token(&id, entry).await?;
     Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response())
 }

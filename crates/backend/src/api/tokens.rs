@@ -15,8 +15,7 @@ use crate::access::HOUR_MS;
 use crate::store::{AuditEntry, Holder, Role, TokenRow};
 use crate::{Backend, NewToken};
 
-use super::extract::{Id, Json, Operator, key_of};
-use super::guard::check_again;
+use super::extract::{Id, Json, Operator, key_of, require_root};
 use super::problems::{Kind, Problem};
 
 /// Proxies and browsers must not store a response that contains a secret.
@@ -137,8 +136,7 @@ pub async fn add(
     headers: HeaderMap,
     Json(body): Json<NewTokenBody>,
 ) -> Result<Response, Problem> {
-    // A thief could otherwise delay the body until the stolen token has been revoked.
-    check_again(&backend, &operator).await?;
+    require_root(&operator)?;
     let role = match body.role {
         NewRole::Client => Role::Client,
         NewRole::Operator => Role::Operator,

@@ -25,11 +25,13 @@ both! {
         api.add_client("t1", "web").await;
         api.delete(&api.operator, "/v1/tokens/t1").await;
         api.delete(&api.operator, "/v1/kitchens/k1").await;
-        let new = api.get("/v1/audit?actor=ann&outcome=done&from=2020-01-01&limit=5").await;
-        assert_eq!(column(&new, "action"), ["retire_kitchen", "revoke_token", "add_token", "put_kitchen_configuration", "put_configuration"]);
+        let new = api.get("/v1/audit?actor=ann&outcome=done&from=2020-01-01&limit=4").await;
+        assert_eq!(column(&new, "action"), ["retire_kitchen", "revoke_token", "put_kitchen_configuration", "put_configuration"]);
         let old = api.get(&format!("/v1/audit?actor=ann&cursor={}", new["next"])).await;
-        let actions = ["decide_order", "acknowledge_escalation", "cancel_order", "place_order", "renew_kitchen_token", "register_kitchen"];
+        let actions = ["decide_order", "acknowledge_escalation", "cancel_order", "place_order"];
         assert_eq!(column(&old, "action"), actions);
+        let by_root = api.get("/v1/audit?actor=operator").await;
+        assert_eq!(column(&by_root, "action"), ["add_token", "renew_kitchen_token", "register_kitchen"]);
         assert_eq!(column(&api.get("/v1/audit?object=orders/o1").await, "action").len(), 3);
         assert_eq!(api.get("/v1/audit?to=2020-01-01").await["items"], json!([]));
     }
@@ -51,7 +53,7 @@ both! {
             api.delete(&api.client, "/v1/tokens/t1").await;
         }
         api.delete(&api.operator, "/v1/tokens/t1").await;
-        let refusals = column(&api.get("/v1/audit?outcome=refused&limit=500").await, "refusal");
+        let refusals = column(&api.get("/v1/audit?outcome=refused&limit=400").await, "refusal");
         assert!((61..70).contains(&refusals.len()), "{}", refusals.len());
         assert_eq!(refusals[..2], ["unknown-token", "forbidden"]);
         assert_eq!(api.get("/v1/audit?outcome=done").await, done);

@@ -84,7 +84,7 @@ both! {
         api.register("k1").await;
         for dots in [".", ".."] {
             assert_eq!(api.create(&api.client, "/v1/orders", dots, &order).await.0, 400);
-            assert_eq!(api.create(&api.operator, "/v1/tokens", dots, &json!({ "name": "a", "role": "client" })).await.0, 400);
+            assert_eq!(api.create(&api.root, "/v1/tokens", dots, &json!({ "name": "a", "role": "client" })).await.0, 400);
             assert_eq!(api.put("/v1/configuration", &json!({ "recipes": { dots: {} } })).await.0, 422);
         }
         for dots in [".", "..", "%2e%2E"] {

@@ -64,6 +64,8 @@ pub struct Instance {
     pub backend: Backend,
     pub url: String,
     pub operator: String,
+    /// The token from the configuration.
+    pub root: String,
     pub client: String,
     /// How far the instance's monotonic clock is ahead of the machine's, in milliseconds.
     pub ahead_ms: Arc<AtomicU64>,
@@ -107,7 +109,8 @@ impl Site {
 }
 
 impl Instance {
-    pub async fn start(options: Options) -> Self {
+    pub async fn start(mut options: Options) -> Self {
+        let root = options.operator_token.get_or_insert_with(|| "r".repeat(40)).clone();
         let (stop, ahead_ms) = (CancellationToken::new(), Arc::new(AtomicU64::new(0)));
         let ahead = ahead_ms.clone();
         let clock = move || brigade_net::clock::boottime_ms() + ahead.load(Ordering::Relaxed);
@@ -125,6 +128,7 @@ impl Instance {
             backend,
             url,
             operator,
+            root,
             client,
             ahead_ms,
             stop,
@@ -149,7 +153,7 @@ impl Instance {
     /// Adds a client token, and returns its secret.
     pub async fn add_client(&self, id: &str, name: &str) -> String {
         let (status, body) =
-            self.create(&self.operator, "/v1/tokens", id, &json!({ "name": name, "role": "client" })).await;
+            self.create(&self.root, "/v1/tokens", id, &json!({ "name": name, "role": "client" })).await;
         assert_eq!(status, StatusCode::CREATED, "{body}");
         body["token"].as_str().unwrap().to_owned()
     }
@@ -184,12 +188,18 @@ impl Instance {
         body
     }
 
+    /// Returns the root token for routes that can issue a kitchen's token, and the operator's token for all others.
+    fn token_for(&self, path: &str) -> &str {
+        let issues = path.starts_with("/v1/kitchens/") && !path.ends_with("/configuration");
+        if issues { &self.root } else { &self.operator }
+    }
+
     pub async fn put(&self, path: &str, body: &Value) -> (StatusCode, Value) {
-        self.call(&self.operator, Method::PUT, path, Some(body)).await
+        self.call(self.token_for(path), Method::PUT, path, Some(body)).await
     }
 
     pub async fn post(&self, path: &str, body: &Value) -> (StatusCode, Value) {
-        self.call(&self.operator, Method::POST, path, Some(body)).await
+        self.call(self.token_for(path), Method::POST, path, Some(body)).await
     }
 
     /// Places an order for one margherita.

@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use brigade_backend::Options;
+use reqwest::Method;
 use serde_json::json;
 
 use super::kitchen::id;
@@ -12,16 +13,28 @@ both! {
     async fn token_secret_is_shown_only_once(site: Site) {
         let api = &site.first;
         let secret = api.add_client("t1", "web").await;
-        let add = async |id, body| api.create(&api.operator, "/v1/tokens", id, &body).await;
+        let add = async |id, body| api.create(&api.root, "/v1/tokens", id, &body).await;
         api.read(&secret, "/v1/menu").await;
         let (status, again) = add("t1", json!({ "name": "web", "role": "client" })).await;
-        assert!(status == 200 && again["token"].is_null() && again["added_by"] == "ann" && again["last_used"].is_string());
+        assert!(status == 200 && again["token"].is_null() && again["added_by"] == "operator" && again["last_used"].is_string());
         let list = api.get("/v1/tokens").await;
         assert!(column(&list, "id").contains(&json!("t1")) && !list.to_string().contains(&secret));
         assert_eq!(add("t1", json!({ "name": "web", "role": "operator" })).await.0, 422);
         for (name, role, life_ms) in [("a: b", "client", 1_000), ("a\n", "client", 1_000), ("a", "kitchen", 1_000), ("a", "client", 0)] {
             assert_eq!(add("t2", json!({ "name": name, "role": role, "life_ms": life_ms })).await.0, 422);
         }
+    }
+
+    async fn stolen_operator_token_issues_no_tokens(site: Site) {
+        let api = &site.first;
+        api.register("k1").await;
+        let thief = async |method, path| api.call(&api.operator, method, path, Some(&json!({}))).await.0;
+        assert_eq!(api.create(&api.operator, "/v1/tokens", "t1", &json!({ "name": "a", "role": "operator" })).await.0, 403);
+        assert_eq!(thief(Method::POST, "/v1/kitchens/k1/token").await, 403);
+        assert_eq!(thief(Method::PUT, "/v1/kitchens/k2").await, 403);
+        assert_eq!(thief(Method::PUT, "/v1/kitchens/k1").await, 200);
+        assert_eq!(api.delete(&api.operator, "/v1/kitchens/k1").await.0, 204);
+        assert_eq!(thief(Method::PUT, "/v1/kitchens/k1").await, 403);
     }
 
     async fn revocation_ends_requests_on_every_instance(site: Site) {
@@ -59,7 +72,7 @@ both! {
         api.register("k1").await;
         api.place("o1").await;
         let body = json!({ "name": "shop", "role": "client", "life_ms": 1_000 });
-        let (_, added) = api.create(&api.operator, "/v1/tokens", "t1", &body).await;
+        let (_, added) = api.create(&api.root, "/v1/tokens", "t1", &body).await;
         let secret = added["token"].as_str().unwrap();
         api.follow(secret, "o1").await.text().await.expect("the stream ends");
         assert_eq!(api.read(secret, "/v1/orders").await, api.read("unknown", "/v1/orders").await);
