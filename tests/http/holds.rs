@@ -33,6 +33,7 @@ fn is_stopped(view: &Value) -> bool {
 async fn open_with_two_operators() -> (Site, User, User) {
     let site = Site::open().await;
     let (ann, bob) = (site.add_user("ann", "operator").await, site.add_user("bob", "operator").await);
+    move_robot(&site, "north").await;
     (site, ann, bob)
 }
 
@@ -96,7 +97,6 @@ async fn other_directives_do_not_end_hold_or_maintenance() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn zone_resume_is_not_published_while_another_hold_applies() {
     let (site, ann, bob) = open_with_two_operators().await;
-    move_robot(&site, "north").await;
     let mut memory = Memory::default();
     let mut count_messages = || site.node().with_kitchen(|k| zones_due(k, &mut memory, k.epoch()).len());
     for (kept, ended) in [("north", ""), ("", "north")] {
@@ -112,7 +112,6 @@ async fn zone_resume_is_not_published_while_another_hold_applies() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn device_that_leaves_held_zone_stays_held() {
     let (site, ann, bob) = open_with_two_operators().await;
-    move_robot(&site, "north").await;
     ann.post("/v1/kitchen/hold", json!({ "zone": "north" })).await.expect(StatusCode::OK);
     move_robot(&site, "south").await;
     assert!(is_stopped(&bob.read("/v1/devices/a1").await));
@@ -132,4 +131,10 @@ async fn ctl_shows_owner_and_overrides_hold() {
         assert!(!run(format!("{resume} --override anna --reason gone")).await.unwrap().contains("anna"));
         assert!(run("audit --limit 1".to_owned()).await.unwrap().contains("gone; overrides \"anna\""));
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn hold_on_misspelt_zone_is_refused() {
+    let (_site, ann, _) = open_with_two_operators().await;
+    ann.post("/v1/kitchen/hold", json!({ "zone": "nroth" })).await.problem(422, "invalid");
 }

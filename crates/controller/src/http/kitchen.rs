@@ -173,9 +173,24 @@ async fn set_held(
     // An earlier release may have held a zone whose name is now invalid.
     let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.meta().held_zones.contains(&zone));
     let zone = if ends_hold { zone } else { check_text("zone", zone, 48)? };
+    if held {
+        api.node().with_kitchen(|kitchen| check_zone(kitchen, &zone))?;
+    }
     let actor = asked.signature();
     api.write(asked, Command::HoldZone { zone, held, actor }).await?;
     Ok(show_here(api))
+}
+
+/// Refuses a zone without devices, because a hold on a misspelt zone would stop nothing. A kitchen without devices accepts any zone.
+fn check_zone(kitchen: &brigade_kitchen::Kitchen, zone: &str) -> Result<(), Problem> {
+    let is_known = kitchen.devices().any(|device| device.facts.zone == zone);
+    if zone.is_empty() || is_known || kitchen.devices().next().is_none() {
+        return Ok(());
+    }
+    let detail = format!(
+        "nothing was stopped, because no device is in zone {zone}: correct it, or omit it to hold the whole kitchen"
+    );
+    Err(Problem::new(Kind::Invalid, detail))
 }
 
 /// `GET /v1/statistics`: returns totals since the kitchen was set up.
