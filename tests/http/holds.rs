@@ -53,6 +53,7 @@ async fn other_person_needs_owner_and_reason_to_resume() {
             json!({}),
             json!({ "actor": "ann", "reason": "hurry" }),
             json!({ "override": ["ann"], "reason": " " }),
+            json!({ "override": ["ann"], "reason": "\u{200d}" }),
             json!({ "override": ["eve"], "reason": "hurry" }),
         ];
         for (user, body) in attempts.iter().flat_map(|body| [(&bob, body), (&site.root, body)]) {

@@ -44,13 +44,17 @@ impl OverrideBody {
     /// Builds the audit context, including the named owners.
     pub(super) fn into_context(self, api: &Api, requester: &Requester) -> Result<AuditContext, Problem> {
         let Self { actor, reason, overrides } = self;
-        let asked = requester.audit_context(&Word { actor, reason })?;
+        let mut asked = requester.audit_context(&Word { actor, reason })?;
         if overrides.len() > HOLDS_MAX {
             return Err(Problem::new(Kind::Invalid, format!("override is too long: name at most {HOLDS_MAX} owners")));
         }
         // During an upgrade, holds have no owners yet, and older replicas would omit the field from their audit records.
         if api.node().with_kitchen(Kitchen::rules) < Rules::OWNED_HOLDS {
             return Ok(asked);
+        }
+        // The kitchen refuses an override without a reason. Invisible characters must not pass for one.
+        if !overrides.is_empty() && !asked.reason.contains(char::is_alphanumeric) {
+            asked.reason.clear();
         }
         let overrides = overrides.into_iter().map(|owner| check_text("override", owner, OWNER_LENGTH_MAX));
         Ok(AuditContext { overrides: overrides.collect::<Result<_, _>>()?, ..asked })
