@@ -1,8 +1,8 @@
 //! The tasks of a tenure: intake, dispatch and monitor. Each task acts on the current state, so a missed wake-up only
 //! causes a delay.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
@@ -13,6 +13,7 @@ use brigade_kitchen::{Command, DeviceId, Millis, Reply};
 use brigade_mqtt::{Publication, Qos};
 use brigade_net::clock::boottime_ms;
 use brigade_protocol::{AllCmd, Cmd, Heartbeat, Leader, Leaf, Lease, Payload, Topic, encode};
+use brigade_web::access::{Bucket, Limiter};
 
 use super::heartbeats::{HeartbeatReport, ask_others, merged};
 use super::intake::{Meaning, is_outdated_leader_message, read};
@@ -38,6 +39,9 @@ const ZONE_TTL: Duration = Duration::from_secs(5);
 
 /// Polling interval for the other replicas' heartbeat reports, in milliseconds.
 const ASK_OTHERS_MS: Millis = 1_000;
+
+/// Limits warnings about invalid messages to 100, and then one per second. `Throttle` does not cover invalid topics.
+static WARNINGS: LazyLock<Limiter<()>> = LazyLock::new(|| Limiter::new(Bucket { per_s_milli: 1_000, burst: 100 }));
 
 /// Processes messages from devices until the connections are closed or a report can't be recorded.
 ///
@@ -88,7 +92,9 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
         Ok(meaning) => meaning,
         Err(error) => {
             shared.refused.fetch_add(1, Relaxed);
-            warn!(topic = inbound.message.topic(), %error, "Rejected an invalid MQTT message");
+            if WARNINGS.take((), boottime_ms()).is_ok() {
+                warn!(topic = inbound.message.topic(), %error, "Rejected an invalid MQTT message");
+            }
             return inbound.acknowledge();
         }
     };
