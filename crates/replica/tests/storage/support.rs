@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use brigade_kitchen::{Command, NodeId};
+use brigade_net::loopback::Claim;
 use brigade_replica::{Error, Options, Peer, Proposed, RaftNode, server};
 use brigade_web::{Limits, serve};
 use tempfile::TempDir;
@@ -36,13 +37,7 @@ impl Cluster {
     pub async fn reserve(size: u64, tune: fn(&mut Options)) -> Self {
         // Set RUST_LOG=openraft=info to see openraft's log messages. An error means that another test has already set up the subscriber.
         let _ = tracing_subscriber::fmt().with_env_filter(tracing_subscriber::EnvFilter::from_default_env()).try_init();
-        let mut addresses = BTreeMap::new();
-        let mut held = vec![];
-        for id in 1..=size {
-            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-            addresses.insert(id, listener.local_addr().unwrap());
-            held.push(listener);
-        }
+        let addresses = (1..=size).map(|id| (id, Claim::for_good().unwrap())).collect();
         let (running, processes) = (BTreeMap::new(), BTreeMap::new());
         Self { dir: tempfile::tempdir().unwrap(), addresses, running, processes, tune }
     }
