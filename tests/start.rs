@@ -37,6 +37,10 @@ fn configuration_error_names_invalid_key() {
         (more("[raft]\nheart_ms = 5"), vec!["\"raft.heart_ms\" is unknown", "heartbeat_ms"]),
         (more("[settings]\nlease_ms = -1"), vec!["settings.lease_ms"]),
         (more("[raft]\nheartbeat_ms = 9223372036854775807"), vec!["heartbeat_ms"]),
+        (
+            good.text().replace("access = {", "access = { names = [\"https://k.example/\"],"),
+            vec!["access.names", "scheme"],
+        ),
         (more("not toml ["), vec!["line 8, column"]),
         (good.text().replace("nodes = [", &twin), vec!["two nodes have the ID 1"]),
         (good.text().replace("node = 1\n", "node = 4\n"), vec!["node = 4 is not among the nodes"]),

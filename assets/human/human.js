@@ -5,7 +5,7 @@
 // The page makes no decisions; it only shows the server's latest response. An answer is valid only for the attempt that was on the screen.
 
 const at = id => document.getElementById(id);
-const KEY = "brigade-tablet-token", STALE_MS = 5_000, DRAW_MS = 200;
+const KEY = `brigade-tablet-token${location.pathname.slice(0, -1)}`, STALE_MS = 5_000, DRAW_MS = 200;
 
 const WHAT = { prep: "Prepare pizza", load: "Put into oven", unload: "Take out of oven", finish: "Slice and pack", shelve: "Put on shelf", discard: "Throw away", inspect: "Check pizza" };
 const LIGHTS = { kitchen: ["good", "Connected"], broker: ["warn", "Kitchen is not responding"], nobody: ["bad", "No connection"] };
@@ -16,7 +16,7 @@ async function ask(path, body) {
   const headers = { authorization: `Bearer ${localStorage.getItem(KEY) ?? ""}` };
   const options = { headers, cache: "no-store", signal: AbortSignal.timeout(6_000) };
   if (body) Object.assign(options, { method: "POST", headers: { ...headers, "content-type": "application/json" }, body: JSON.stringify(body) });
-  const answer = await fetch(path, options);
+  const answer = await fetch(`.${path}`, options);
   if (answer.status === 401) await askForToken();
   const json = await answer.json();
   if (!answer.ok) throw Object.assign(new Error(json.detail), { isProblem: true });

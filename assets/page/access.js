@@ -5,7 +5,8 @@ import { h, patch } from "./dom.js";
 
 export const access = { in: false, open: false, name: null, role: null, rules: [] };
 
-const KEY = "brigade-token", LIMIT_MS = 5_000;
+// A proxy can serve several kitchens below different paths. Each has its own token.
+const KEY = `brigade-token${location.pathname.slice(0, -1)}`, LIMIT_MS = 5_000;
 const dialog = document.getElementById("door");
 let entered = null;
 

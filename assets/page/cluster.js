@@ -18,7 +18,7 @@ export function cluster() {
       h("tbody", {}, c.members.map(member))),
     c.storage.low && h("p.bad", {}, "The disk of this replica is nearly full. Free some space. While it is in charge, the kitchen accepts no new orders."),
     brokers(),
-    !isMember() && h("p.warn", {}, `If this replica fails, the page stops working at this address (${location.host}). Open it at ${c.members.map(m => m.api).filter(Boolean).join(" or ")} instead.`),
+    !isMember() && h("p.warn", {}, `At this address (${location.host}), the page can't switch to another replica. Unless a proxy does that, open it at ${c.members.map(m => m.api).filter(Boolean).join(" or ")} instead.`),
     h("h3", {}, "Replicas in charge, latest first"),
     h("ul.plain", {}, store.failovers.map(f => h("li", { key: f.epoch }, h("time", {}, new Date(f.at).toLocaleTimeString()), ` replica ${f.node} `, h("small.soft", {}, `epoch ${f.epoch}`)))),
     ...backend(),

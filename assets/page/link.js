@@ -5,8 +5,11 @@
 
 import { access, enter, headers, refused } from "./access.js";
 
+/** The address from which the page was loaded, including the path prefix of a proxy. */
+const home = location.origin + location.pathname.replace(/\/[^/]*$/, "");
+
 /** The current replica and the state of the connection. `skew` is the kitchen's clock minus the browser's clock, in ms. */
-export const link = { at: location.origin, state: "connecting", since: performance.now(), moves: 0, skew: 0 };
+export const link = { at: home, state: "connecting", since: performance.now(), moves: 0, skew: 0 };
 
 const PROBE_MS = 1_000;
 const READ_MS = 5_000;
@@ -20,7 +23,7 @@ let stream = null;
 /** Stores the addresses of the replicas, from the list of the cluster's members. */
 export function learn(members) {
   known = members.filter(m => m.api).map(m => (m.api.includes("://") ? m.api : `${location.protocol}//${m.api}`).replace(/\/$/, ""));
-  others = [...new Set([location.origin, ...known])];
+  others = isMember() ? known : [home];
   if (known.length) restrictConnections();
 }
 
@@ -54,8 +57,11 @@ export async function ask(path, { at = link.at, body, limitMs = READ_MS } = {}) 
 
 /** Returns true if a replica is ready, false if it responds that it is not, and null if it does not respond. */
 export async function isReady(at) {
+  if (at !== home && !isMember()) return null;
   try {
-    return (await fetch(`${at}/readyz`, { signal: AbortSignal.timeout(PROBE_MS), cache: "no-store" })).ok;
+    const { ok, status } = await fetch(`${at}/readyz`, { signal: AbortSignal.timeout(PROBE_MS), cache: "no-store" });
+    // A proxy returns these statuses if the replica does not respond.
+    return [502, 504].includes(status) ? null : ok;
   } catch {
     return null;
   }

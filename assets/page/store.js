@@ -2,7 +2,7 @@
 // repeat the kitchen's calculations. Reads go to the replica that sent the event, and each kind of read has a minimum interval.
 
 import { access } from "./access.js";
-import { ask, leave, learn, link } from "./link.js";
+import { ask, isMember, leave, learn, link } from "./link.js";
 
 export const store = { why: new Map(), pizzas: new Map(), ready: new Map(), failovers: [], history: [], last: null, events: 0, readAt: performance.now() };
 
@@ -108,7 +108,8 @@ async function readCluster() {
   }
   const addresses = store.cluster.members.filter(m => m.api).map(m => [m.node, `${location.protocol}//${m.api}`]);
   const leader = addresses.find(([node]) => node === store.cluster.leader && node !== store.cluster.seen_by);
-  store.led = leader ? (await ask("/v1/cluster", { at: leader[1], limitMs: 1_000 }).catch(() => ({}))).json : store.cluster;
+  if (leader && !isMember()) store.led = null;
+  else store.led = leader ? (await ask("/v1/cluster", { at: leader[1], limitMs: 1_000 }).catch(() => ({}))).json : store.cluster;
 }
 
 /** Reads why each idle device is idle. A device that only holds a pizza is also considered idle. */

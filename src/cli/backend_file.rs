@@ -4,10 +4,11 @@
 use std::path::Path;
 
 use figment::Figment;
-use figment::providers::{Env, Format, Serialized, Toml};
+use figment::providers::{Format, Serialized, Toml};
 
 use crate::backend::Options;
 
+use crate::config::environment::read_settings;
 use crate::config::error::{self, Error};
 
 /// Reads the file and the environment variables. `Options::faults` checks the ranges later, after the command-line arguments have been applied.
@@ -17,7 +18,7 @@ pub fn read(path: Option<&Path>) -> Result<Options, Error> {
     let text = text.map_err(|source| Error::File { path: shown.to_owned(), source })?.unwrap_or_default();
     toml::from_str::<toml::Table>(&text).map_err(|why| error::syntax(shown, &text, &why))?;
     // BRIGADE_BACKEND__URL belongs to the controller's configuration.
-    let environment = Env::prefixed("BRIGADE_BACKEND_").filter(|key| !key.starts_with("_")).split("__");
+    let environment = read_settings("BRIGADE_BACKEND_").filter(|key| !key.starts_with("_")).split("__");
     let figment = Figment::from(Serialized::defaults(Options::default())).merge(Toml::string(&text)).merge(environment);
     figment.extract().map_err(|why: figment::Error| error::form(shown, &why))
 }

@@ -19,7 +19,7 @@ async fn placing_order_is_idempotent() {
     let kitchen = Kitchen::open(1).await;
     let body = json!({ "items": ["margherita", "funghi"], "priority": 3, "promise_ms": 600_000 });
     let first = kitchen.put("/v1/orders/table-7", body.clone()).await;
-    assert_eq!(first.header("location"), "/v1/orders/table-7");
+    assert_eq!(first.header("location"), "./table-7");
     let first = first.expect(StatusCode::CREATED);
     assert_eq!(first["status"], "ACCEPTED");
     assert_eq!(first["classic_status"], "new");

@@ -11,7 +11,7 @@ const BYTES_MAX: usize = 100_000;
 async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
     let html = kitchen.get("/").await;
     assert_eq!((html.status, html.header("content-type")), (StatusCode::OK, "text/html; charset=utf-8"));
-    let quoted = html.text.split('"').filter(|part| part.starts_with('/'));
+    let quoted = html.text.split('"').filter_map(|part| part.strip_prefix('.'));
     let mut paths: Vec<String> = quoted.map(str::to_owned).collect();
     paths.sort();
     paths.dedup();

@@ -10,6 +10,7 @@ mod backend_link;
 mod broker_user;
 mod check;
 mod embedded_access;
+pub mod environment;
 pub mod error;
 mod signing;
 
@@ -19,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use figment::Figment;
-use figment::providers::{Env, Format, Toml};
+use figment::providers::{Format, Toml};
 use serde::{Deserialize, Serialize};
 
 use crate::node::{backups, traces};
@@ -37,6 +38,7 @@ pub use access::AccessConfig;
 pub use backend_link::{BackendConfig, Mode};
 pub use broker_user::BrokerUser;
 pub use check::INCARNATION_MAX;
+pub(crate) use check::is_host_and_port;
 pub use embedded_access::EmbeddedAccess;
 pub use error::Error;
 
@@ -264,7 +266,7 @@ impl Config {
         toml::from_str::<toml::Table>(text).map_err(|why| error::syntax(path, text, &why))?;
         // Variables such as BRIGADE_BACKEND_LEASE_MS belong to the main backend. The controller's own backend settings
         // use a double underscore, as in BRIGADE_BACKEND__URLS.
-        let environment = Env::prefixed("BRIGADE_").split("__").ignore(&NON_CONFIG_KEYS);
+        let environment = environment::read_settings("BRIGADE_").split("__").ignore(&NON_CONFIG_KEYS);
         let environment = environment.filter(|key| !key.as_str().to_ascii_lowercase().starts_with("backend_"));
         let figment = Figment::from(Toml::string(text)).merge(environment);
         figment.extract().map_err(|why: figment::Error| error::form(path, &why))

@@ -1,12 +1,15 @@
 //! Protects servers without tokens from DNS rebinding, in which a foreign web page points its own host name at the server.
 
+use axum::http::uri::Authority;
+
 /// Returns true for IP addresses and allowed names. An attacker can point a DNS name at this machine, but can't do the same with an IP address.
 pub fn is_allowed_host(host: &str, names: &[String]) -> bool {
-    let Ok(authority) = host.parse::<axum::http::uri::Authority>() else { return false };
+    let Ok(authority) = host.parse::<Authority>() else { return false };
     let name = authority.host();
     let address = name.trim_start_matches('[').trim_end_matches(']');
     let is_address = address.parse::<std::net::IpAddr>().is_ok();
-    is_address || name.eq_ignore_ascii_case("localhost") || names.iter().any(|n| n.eq_ignore_ascii_case(name))
+    let is_same_host = |listed: &String| listed.parse().is_ok_and(|at: Authority| at.host().eq_ignore_ascii_case(name));
+    is_address || name.eq_ignore_ascii_case("localhost") || names.iter().any(is_same_host)
 }
 
 #[cfg(test)]

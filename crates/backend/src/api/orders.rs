@@ -2,7 +2,7 @@
 //! for changes.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
 use serde::{Deserialize, Serialize};
@@ -36,6 +36,7 @@ use super::views::{HistoryView, OrderView};
     ]))),
 )]
 pub async fn place(
+    method: Method,
     State(backend): State<Backend>,
     Client(client): Client,
     Extension(entry): Extension<AuditEntry>,
@@ -48,7 +49,7 @@ pub async fn place(
     let (row, created) = backend.place(id, body, &client.holder.owner(), entry).await?;
     let status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = (status, JsonBody(OrderView::of(&row, wall_ms()))).into_response();
-    if let Ok(location) = HeaderValue::from_str(&format!("/v1/orders/{}", row.id)) {
+    if let Some(location) = brigade_web::locate_order(&method, row.id.as_str()) {
         response.headers_mut().insert(header::LOCATION, location);
     }
     Ok(response)
@@ -75,7 +76,7 @@ pub async fn create(
     headers: HeaderMap,
     body: Json<NewOrder>,
 ) -> Result<Response, Problem> {
-    place(state, client, entry, Id(key_of(&headers)?), body).await
+    place(Method::POST, state, client, entry, Id(key_of(&headers)?), body).await
 }
 
 /// Query parameters `?after_revision=N&wait=SECONDS`.

@@ -28,12 +28,22 @@ pub struct AccessConfig {
     /// Syslog server that receives the audit log over TCP: `host:port`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audit_syslog: Option<String>,
+    /// Public names under which a reverse proxy serves the web page: `host` or `host:port`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub names: Vec<String>,
 }
 
 impl Default for AccessConfig {
     fn default() -> Self {
         let (requests_per_s, failures_per_min) = (REQUESTS_PER_S, FAILURES_PER_MIN);
-        Self { mode: Mode::Tokens, admin_token_file: None, requests_per_s, failures_per_min, audit_syslog: None }
+        Self {
+            mode: Mode::Tokens,
+            admin_token_file: None,
+            requests_per_s,
+            failures_per_min,
+            audit_syslog: None,
+            names: Vec::new(),
+        }
     }
 }
 
@@ -52,6 +62,7 @@ impl AccessConfig {
     pub fn options(&self, data_dir: &Path) -> Result<Options, String> {
         Ok(Options {
             mode: self.mode,
+            names: self.names.clone(),
             admin: self.admin_token_file.as_deref().map(read).transpose()?,
             first_token_dir: Some(data_dir.to_owned()),
             requests_per_s: self.requests_per_s,
@@ -77,9 +88,19 @@ impl AccessConfig {
         if let Some(address) = self.audit_syslog.as_ref().filter(is_invalid) {
             faults.push(format!("access.audit_syslog is {address:?}: use host:port, such as logs.example:514"));
         }
+        for name in self.names.iter().filter(|name| !is_public_name(name)) {
+            faults.push(format!(
+                "access.names contains {name:?}: use host or host:port, without a scheme, path or wildcard"
+            ));
+        }
         faults.extend(self.admin_token_file.as_deref().and_then(|path| read(path).err()));
         faults
     }
+}
+
+fn is_public_name(name: &str) -> bool {
+    let has_port = name.contains(':') && !name.ends_with(']');
+    name.is_ascii() && super::is_host_and_port(&if has_port { name.to_owned() } else { format!("{name}:443") })
 }
 
 /// Reads a token from a file and returns its hash.

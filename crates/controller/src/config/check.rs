@@ -192,7 +192,7 @@ pub(super) fn listen(
     }
 }
 
-pub(super) fn is_host_and_port(address: &str) -> bool {
+pub(crate) fn is_host_and_port(address: &str) -> bool {
     let parts = address.rsplit_once(':').map(|(host, port)| (host, port.parse::<u16>()));
     matches!(parts, Some((host, Ok(port))) if port != 0 && is_host(host))
 }
@@ -216,6 +216,8 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
             "UNSAFE: no TLS between replicas (peers_trust_network): anyone who can reach the peer port can take over the kitchen".to_owned()
         }),
         (is_plain && beyond_loopback(api)).then(|| "UNSAFE: no TLS for the API: tokens can be read in transit".to_owned()),
+        (config.access.mode == crate::http::access::Mode::Open && !config.access.names.is_empty())
+            .then(|| "UNSAFE: access.mode is open: anyone who can reach the proxy in access.names has full access".to_owned()),
         plain_broker.filter(|_| config.broker_user.is_some()).map(|url| {
             format!("UNSAFE: no TLS to broker {url}: passwords can be read, and device reports can be changed, in transit")
         }),
@@ -260,6 +262,10 @@ pub(super) fn notes(config: &Config) -> Vec<String> {
         notes.push(format!(
             "rules_max limits the kitchen to rules version {rules}: remove it once you are satisfied with the upgrade"
         ));
+    }
+    let ignored = super::environment::list_service_variables();
+    if !ignored.is_empty() {
+        notes.push(format!("Kubernetes service variables are ignored: {}", ignored.join(", ")));
     }
     if speed != 1 {
         notes.push(format!("menu.speed is {speed}: use this only for demos and tests, never with real food"));

@@ -1,7 +1,7 @@
 //! Handlers for placing, fetching, cancelling and collecting orders. See also `list` and `history`.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -52,13 +52,13 @@ pub struct NewOrderBody {
             status = 201,
             body = OrderView,
             description = "The order was accepted.",
-            headers(("location" = String, description = "Path of the order.")),
+            headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
         (
             status = 200,
             body = OrderView,
             description = "The order already exists.",
-            headers(("location" = String, description = "Path of the order.")),
+            headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
     ),
     extensions(("x-problems" = json!([
@@ -67,6 +67,7 @@ pub struct NewOrderBody {
     ]))),
 )]
 pub async fn place(
+    method: Method,
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<OrderId>,
@@ -82,7 +83,7 @@ pub async fn place(
     let mut answer = api.find_here(&id, OrderView::open, OrderView::archived).await?;
     answer.status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = answer.into_response();
-    if let Ok(location) = HeaderValue::from_str(&format!("/v1/orders/{id}")) {
+    if let Some(location) = brigade_web::locate_order(&method, id.as_str()) {
         response.headers_mut().insert(header::LOCATION, location);
     }
     Ok(response)
@@ -109,13 +110,13 @@ pub async fn place(
             status = 201,
             body = OrderView,
             description = "The order was accepted.",
-            headers(("location" = String, description = "Path of the order.")),
+            headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
         (
             status = 200,
             body = OrderView,
             description = "The order already exists.",
-            headers(("location" = String, description = "Path of the order.")),
+            headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
     ),
     extensions(("x-problems" = json!([
@@ -130,7 +131,7 @@ pub async fn create(
     body: Result<Json<NewOrderBody>, Problem>,
 ) -> Result<Response, Problem> {
     let id = key_of(&headers, "order")?;
-    place(state, requester, Id(id), body?).await
+    place(Method::POST, state, requester, Id(id), body?).await
 }
 
 /// `GET /v1/orders/{id}`: returns one open or closed order with its pizzas.

@@ -1,4 +1,5 @@
-//! Cross-origin (CORS) policy. Only pages served by one of the kitchen's replicas may use this API from a browser.
+//! Cross-origin (CORS) policy. Only pages served by one of the kitchen's replicas, directly or through a proxy in `access.names`, may
+//! use this API from a browser.
 //!
 //! If the replica that served a page fails, the page switches to another replica. For the browser, these replicas have different origins, so the API
 //! addresses of all members are allowed as origins. Pages from these origins can send GET requests, open streams, and POST JSON. They can't use
@@ -34,7 +35,7 @@ enum Page {
 /// Allows requests from this kitchen's own web page, and rejects writes from other origins.
 pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
     if api.sources().access.mode == access::Mode::Open && has_foreign_host(api, request.headers()) {
-        let detail = "a kitchen without tokens does not accept this host name: use localhost or an IP address";
+        let detail = "a kitchen without tokens does not accept this host name: use localhost or an IP address, or add it to access.names";
         return Problem::new(Kind::ForeignOrigin, detail).into_response();
     }
     let Some(origin) = request.headers().get(header::ORIGIN).cloned() else {
@@ -45,7 +46,8 @@ pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
         Page::Foreign if request.method().is_safe() => access::guard(api, request, next).await,
         Page::Foreign => Problem::new(
             Kind::ForeignOrigin,
-            "this kitchen did not serve the web page: open the page at the address of one of the replicas",
+            "this kitchen did not serve the web page: open the page at the address of a replica. Behind a proxy, add the \
+             page's host and port to access.names, or pass the Host header on (nginx: proxy_set_header Host $http_host)",
         )
         .into_response(),
         Page::OfMember if is_preflight(&request) => allow(origin, preflight()),
@@ -56,14 +58,16 @@ pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
 /// Detects DNS rebinding. Browsers always send the `Host` header. With tokens, this check is unnecessary, because the foreign page has none.
 fn has_foreign_host(api: &Api, headers: &HeaderMap) -> bool {
     let is_member = |host: &str| addresses(api).iter().any(|address| address.eq_ignore_ascii_case(host));
-    let is_ours = |host: &str| brigade_web::is_allowed_host(host, &[]) || is_member(host);
+    let is_ours = |host: &str| brigade_web::is_allowed_host(host, &api.sources().access.names) || is_member(host);
     headers.get(header::HOST).is_some_and(|host| !host.to_str().is_ok_and(is_ours))
 }
 
 fn classify_origin(api: &Api, origin: &HeaderValue, headers: &HeaderMap) -> Page {
     let Some(host) = origin.to_str().ok().and_then(host_of) else { return Page::Foreign };
     let own = headers.get(header::HOST).and_then(|host| host.to_str().ok());
-    if own.is_some_and(|own| own.eq_ignore_ascii_case(host)) {
+    let is_listed =
+        origin.to_str().is_ok_and(|origin| brigade_web::is_listed_origin(origin, &api.sources().access.names));
+    if is_listed || own.is_some_and(|own| own.eq_ignore_ascii_case(host)) {
         return Page::Own;
     }
     let mut members = addresses(api).into_iter();

@@ -218,8 +218,9 @@ fn admit(headers: &HeaderMap, is_safe: bool, names: &[String]) -> Result<(), Pro
         return Err(Problem::new(Kind::ForeignName, detail));
     }
     let origin = text(header::ORIGIN).map(|origin| origin.split_once("://").map_or("", |(_, host)| host));
-    if !is_safe && origin.is_some_and(|origin| !origin.eq_ignore_ascii_case(host)) {
-        let detail = "this request came from another web page: use this tablet's page";
+    let is_listed = text(header::ORIGIN).is_some_and(|origin| brigade_web::is_listed_origin(origin, names));
+    if !is_safe && !is_listed && origin.is_some_and(|origin| !origin.eq_ignore_ascii_case(host)) {
+        let detail = "this request came from another web page: use this tablet's page. Behind a proxy, pass its host and port to --name";
         return Err(Problem::new(Kind::ForeignOrigin, detail));
     }
     Ok(())

@@ -31,6 +31,8 @@ pub struct Options {
     pub requests_per_s: u64,
     /// Maximum failed authentications per minute from one client address. Beyond this limit, the status is 429 instead of 401.
     pub failures_per_min: u64,
+    /// Public names of reverse proxies: `host` or `host:port`.
+    pub names: Vec<String>,
 }
 
 impl Options {
@@ -43,6 +45,13 @@ impl Options {
 impl Default for Options {
     fn default() -> Self {
         let (requests_per_s, failures_per_min) = (REQUESTS_PER_S, FAILURES_PER_MIN);
-        Self { mode: Mode::Tokens, admin: None, first_token_dir: None, requests_per_s, failures_per_min }
+        Self {
+            mode: Mode::Tokens,
+            admin: None,
+            first_token_dir: None,
+            requests_per_s,
+            failures_per_min,
+            names: Vec::new(),
+        }
     }
 }

@@ -1,0 +1,31 @@
+//! Selects the environment variables that are settings, for the controller and the main backend.
+//!
+//! Kubernetes sets variables such as `BRIGADE_PORT=tcp://10.43.0.7:7400` for every Service whose name begins with `brigade`. These are
+//! ignored. All other unknown variables remain errors, so that a misspelt setting is noticed.
+
+use figment::providers::Env;
+
+/// Returns the variables that begin with `prefix`, except for service variables.
+pub fn read_settings(prefix: &'static str) -> Env {
+    let ignored = list_service_variables();
+    Env::prefixed(prefix).filter(move |key| !ignored.contains(&format!("{prefix}{key}")))
+}
+
+/// Returns the names of the service variables that look like settings.
+pub(super) fn list_service_variables() -> Vec<String> {
+    let all = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+    let found = all.filter(|(name, value)| name.starts_with("BRIGADE_") && is_service_variable(name, value));
+    found.map(|(name, _)| name).collect()
+}
+
+fn is_service_variable(name: &str, value: &str) -> bool {
+    let is_port = |text: &str| text.parse::<u16>().is_ok();
+    let is_url = matches!(value.split_once("://"), Some(("tcp" | "udp" | "sctp", _)));
+    match name.split('_').collect::<Vec<_>>().as_slice() {
+        [.., "SERVICE", "HOST" | "PORT"] => true,
+        _ if name.contains("_SERVICE_PORT_") && is_port(value) => true,
+        [.., "PORT", port, "TCP" | "UDP" | "SCTP", "PROTO" | "PORT" | "ADDR"] => is_port(port),
+        [.., "PORT"] | [.., "PORT", _, "TCP" | "UDP" | "SCTP"] => is_url,
+        _ => false,
+    }
+}
