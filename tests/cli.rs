@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 81] = [
+const COMMANDS: [&str; 82] = [
     "",
     "controller",
     "backend",
@@ -79,6 +79,7 @@ const COMMANDS: [&str; 81] = [
     "ctl cluster join",
     "ctl cluster leave",
     "ctl cluster replace",
+    "ctl cluster address",
     "ctl cluster maintenance",
     "ctl cluster transfer",
     "ctl audit",

@@ -85,6 +85,13 @@ groups:
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: node {{ $labels.node }} is {{ $value }} log entries behind"
           action: "Check this node's load, disk and network. Until it catches up, the failure of another node can stop the kitchen"
+      - alert: BrigadeClockSuspect
+        expr: max by (kitchen) (brigade_clock_suspect) == 1
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Kitchen {{ $labels.kitchen }}: a replica's clock may be wrong, and with it the times in food-safety records"
+          action: "Read /readyz on each replica, and run chronyc tracking on its machine"
       - alert: BrigadeLeadershipUnsteady
         expr: sum by (kitchen) (increase(brigade_tenures_total[10m])) > 5
         labels: { severity: ticket }

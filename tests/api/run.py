@@ -22,7 +22,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "page"))
 from kitchen import Kitchen, request  # noqa: E402
 
-MEMBERS = ["join_cluster", "leave_cluster", "list_tokens", "add_token", "revoke_token"]
+MEMBERS = ["join_cluster", "leave_cluster", "set_address", "list_tokens", "add_token", "revoke_token"]
 # Raise the rate limits, because all requests come from the same address, and many of them deliberately have no token.
 PATIENT = {"BRIGADE_ACCESS__FAILURES_PER_MIN": "1000000", "BRIGADE_ACCESS__REQUESTS_PER_S": "1000000"}
 TOKEN = "operator-of-a-test-of-32-characters"

@@ -33,6 +33,7 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
         // Node 1 is already a member, at another address, so the request is refused immediately.
         "/v1/cluster/join" => json!({ "node": 1, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
         "/v1/cluster/maintenance" => json!({ "node": 1, "on": false }),
+        "/v1/cluster/address" => json!({ "node": 99, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
         "/v1/cluster/leave" => json!({ "node": 99 }),
         "/v1/cluster/replace" => json!({ "node": 98, "with": 99, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
         _ => json!({}),
@@ -99,7 +100,7 @@ async fn write_attempts_are_audited_but_reads_are_not() {
             "withdraw_order" => "cancel_order".to_owned(),
             // These operations are recorded under the name of another action.
             "set_maintenance" => "transfer_leadership".to_owned(),
-            "replace_replica" => "join_cluster".to_owned(),
+            "replace_replica" | "set_address" => "join_cluster".to_owned(),
             name => name.to_owned(),
         };
         assert_eq!(first["action"], operation, "{method} {path}");

@@ -14,7 +14,7 @@ async fn write_to_follower_is_visible_on_every_replica() {
     let body = json!({ "items": ["margherita"] });
     let placed = ask(Method::PUT, kitchen.url(follower, "/v1/orders/a"), Some(body.clone())).await;
     assert_eq!(placed.header("brigade-node"), leader.to_string());
-    assert_eq!(placed.header("location"), "/v1/orders/a");
+    assert_eq!(placed.header("location"), "./a");
     let placed = placed.expect(StatusCode::CREATED);
     for id in [1, 2, 3] {
         let shown = ask(Method::GET, kitchen.url(id, "/v1/orders/a"), None).await;
@@ -130,7 +130,7 @@ async fn membership_change_that_risks_quorum_is_refused() {
     let alive = (1..=3).find(|id| ![leader, dead].contains(id)).unwrap();
     kitchen.stop(dead).await;
     let at_leader = &kitchen.members[&leader].node;
-    wait_for("the leader to notice the missing node", || (at_leader.tolerates() == 0).then_some(())).await;
+    wait_for("the leader to notice the missing node", || (at_leader.tolerates() == Some(0)).then_some(())).await;
     let ask_leader = |path: &str, body| ask(Method::POST, kitchen.url(leader, path), Some(body));
     let refused = ask_leader("/v1/cluster/leave", json!({ "node": alive })).await.problem(409, "quorum-at-risk");
     assert_eq!(refused["missing"], json!([dead]), "{refused}");

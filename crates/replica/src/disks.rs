@@ -54,6 +54,8 @@ pub(crate) struct Disks {
 struct Known {
     disks: BTreeMap<NodeId, String>,
     editions: BTreeMap<NodeId, u64>,
+    /// Node IDs that other members have seen in use.
+    used_ids: BTreeSet<NodeId>,
     /// ID of the restore that created this log. Empty if the kitchen has never been restored.
     lineage: String,
     /// Nodes that were rejected because of their lineage. Each of them is logged only once.
@@ -67,7 +69,8 @@ impl Disks {
         let disks = store.meta(key::PEER_DISKS)?.unwrap_or_default();
         let editions = store.meta(key::PEER_EDITIONS)?.unwrap_or_default();
         let lineage = store.meta(key::LINEAGE)?.unwrap_or_default();
-        let known = Mutex::new(Known { disks, editions, lineage, ..Known::default() });
+        let used_ids = store.meta(key::USED_IDS)?.unwrap_or_default();
+        let known = Mutex::new(Known { disks, editions, used_ids, lineage, ..Known::default() });
         let fatal = store.fatal.clone();
         Ok(Self { own, store: Arc::downgrade(store), fatal, known })
     }
@@ -85,6 +88,22 @@ impl Disks {
     /// Returns the highest identity file version seen from `node`.
     pub fn edition_of(&self, node: NodeId) -> u64 {
         self.known().editions.get(&node).copied().unwrap_or(0)
+    }
+
+    /// Returns the node IDs that belong to a disk, including those of former members.
+    pub fn list_used_ids(&self) -> BTreeSet<NodeId> {
+        let known = self.known();
+        known.disks.keys().chain(&known.used_ids).copied().chain([self.own.node]).collect()
+    }
+
+    /// Stores the IDs that another member has seen in use. Some may have left before this replica joined.
+    pub fn add_used_ids(&self, ids: &BTreeSet<NodeId>) {
+        let mut known = self.known();
+        if !ids.is_subset(&known.used_ids) {
+            known.used_ids.extend(ids);
+            // This fails only if the replica is stopping.
+            let _ = self.store_known(&known, false);
+        }
     }
 
     /// Returns the ID of the restore that created this replica's log.
@@ -144,6 +163,7 @@ impl Disks {
         let mut batch = WriteBatch::default();
         store.put_meta(&mut batch, key::PEER_DISKS, &known.disks);
         store.put_meta(&mut batch, key::PEER_EDITIONS, &known.editions);
+        store.put_meta(&mut batch, key::USED_IDS, &known.used_ids);
         // `Store` reports a failed write as fatal.
         let kept = if is_new { store.write_synced(batch) } else { store.write(batch) };
         kept.map_err(|_| Refused::Stopped)

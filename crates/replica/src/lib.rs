@@ -14,6 +14,7 @@ mod archive;
 pub mod backup;
 mod clock;
 mod codec;
+mod contact;
 mod crash;
 mod disks;
 mod error;

@@ -32,6 +32,7 @@ impl RaftNode {
 
     /// Adds a new replica as a learner, waits until it has caught up, and promotes it to voter. Idempotent.
     pub async fn join(&self, node: NodeId, peer: Peer) -> Result<(), MemberError> {
+        self.reject_unreachable_voter(node).await?;
         self.add_learner(node, peer).await?;
         let change = ChangeMembers::AddVoterIds(BTreeSet::from([node]));
         self.check_quorum(&self.voters_after(|voters| voters.insert(node))).await?;
@@ -72,18 +73,42 @@ impl RaftNode {
         let members = self.metrics().membership_config;
         let known = members.get_node(&node);
         if let Some(known) = known.filter(|known| **known != peer) {
-            let why = format!("node {node} is already a member, at {}: give the new replica its own ID", known.peer);
-            return Err(MemberError::Refused(why));
+            return Err(self.refuse_id(format!("node {node} is already a member, at {}", known.peer)));
+        }
+        if known.is_none() && self.disks().list_used_ids().contains(&node) {
+            return Err(self.refuse_id(format!("node {node} was a member before")));
         }
         // The node with the lowest ID creates the cluster, so a new replica with an even lower ID would have created its own cluster.
         if let Some(lowest) = members.voter_ids().min().filter(|lowest| known.is_none() && node < *lowest) {
             let why = format!("a new replica needs an ID above {lowest}, the lowest ID of the voters");
             return Err(MemberError::Refused(why));
         }
-        let learn = self.raft().add_learner(node, peer, false);
+        let learn = self.raft().add_learner(node, peer.clone(), false);
         timeout(CATCH_UP_LIMIT, learn).await.map_err(|_| MemberError::TimedOut)?.map_err(|e| self.member_error(e))?;
         let stored = self.wait_until_stored(node, self.metrics().last_log_index.unwrap_or(0));
-        timeout(CATCH_UP_LIMIT, stored).await.map_err(|_| MemberError::TimedOut)?
+        timeout(CATCH_UP_LIMIT, stored).await.map_err(|_| MemberError::TimedOut)??;
+        // Tells the learner the used IDs before it can lead. If this fails, the next round of greetings does so.
+        let _ = self.greet(node, &peer).await;
+        Ok(())
+    }
+
+    /// A voter whose disk was emptied stops at its first contact with the cluster, so it would never catch up.
+    async fn reject_unreachable_voter(&self, node: NodeId) -> Result<(), MemberError> {
+        let is_other_voter = node != self.node_id() && self.status().voters.contains_key(&node);
+        match self.peers().remove(&node) {
+            Some(peer) if is_other_voter && self.greet(node, &peer).await.is_err() => {
+                Err(self.refuse_id(format!("node {node} is already a member, but does not respond")))
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    fn refuse_id(&self, why: String) -> MemberError {
+        let highest = self.disks().list_used_ids().into_iter().chain(self.peers().into_keys()).max();
+        let free = highest.unwrap_or(0).saturating_add(1);
+        MemberError::Refused(format!(
+            "{why}: give the new replica an empty data directory and its own ID, such as {free}"
+        ))
     }
 
     /// Waits until a learner has stored the log up to `index`. openraft's own check accepts a learner that lags by less
@@ -153,7 +178,7 @@ impl RaftNode {
         changed.map_err(|_| MemberError::TimedOut)?.map(|_| ()).map_err(|e| self.member_error(e))
     }
 
-    fn member_error(&self, error: RaftError<Types, ClientWriteError<Types>>) -> MemberError {
+    pub(super) fn member_error(&self, error: RaftError<Types, ClientWriteError<Types>>) -> MemberError {
         use ClientWriteError::{ChangeMembershipError, ForwardToLeader};
         match error {
             RaftError::Fatal(_) => MemberError::Stopped,

@@ -7,6 +7,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::http::StatusCode;
 use axum::http::request::Builder as RequestBuilder;
 use openraft::OptionalSend;
 use openraft::alias::SnapshotOf;
@@ -25,6 +26,7 @@ use brigade_kitchen::NodeId;
 use brigade_net::tls::PeerHttp;
 
 use super::codec;
+use super::contact::{Contacts, Greeting};
 use super::disks::Disks;
 use super::options::Options;
 use super::peer_rules::PeerRules;
@@ -48,6 +50,7 @@ pub(crate) struct Network {
     sidelines: Arc<Sidelines>,
     replica: Arc<Replica>,
     scheme: &'static str,
+    contacts: Arc<Contacts>,
 }
 
 impl Network {
@@ -58,6 +61,7 @@ impl Network {
         rules: Arc<PeerRules>,
         sidelines: Arc<Sidelines>,
         replica: Arc<Replica>,
+        contacts: Arc<Contacts>,
     ) -> Self {
         Self {
             cluster: options.cluster.clone(),
@@ -71,6 +75,7 @@ impl Network {
             sidelines,
             replica,
             scheme: options.dialer.scheme(),
+            contacts,
         }
     }
 
@@ -80,12 +85,38 @@ impl Network {
             cluster: self.cluster.clone(),
             node: self.node,
             target,
-            url: format!("{}://{}", self.scheme, peer.peer),
+            scheme: self.scheme,
+            address: peer.peer.clone(),
+            contacts: self.contacts.clone(),
             append_deadline: self.append_deadline,
             disks: self.disks.clone(),
             rules: self.rules.clone(),
             sidelines: self.sidelines.clone(),
             replica: self.replica.clone(),
+        }
+    }
+
+    pub fn contacts(&self) -> &Contacts {
+        &self.contacts
+    }
+
+    /// Greets a member at exactly this address. Returns None if the member runs a release without greetings.
+    pub async fn greet(
+        &self,
+        target: NodeId,
+        peer: &Peer,
+        greeting: &Greeting,
+        limit: Duration,
+    ) -> Result<Option<Greeting>, PeerRequestError> {
+        let client = self.to(target, peer, &self.heartbeats);
+        match client.send(client.request_at(&peer.peer, wire::GREET), codec::encode(greeting).into(), limit).await {
+            Err(PeerRequestError::Status(StatusCode::NOT_FOUND)) => {}
+            response => return response.map(Some),
+        }
+        // Any web server can return 404. A request that all releases know proves that this one is the member.
+        match client.send::<u64>(client.request_at(&peer.peer, wire::READ_INDEX), Body::default(), limit).await {
+            Ok(_) | Err(PeerRequestError::Refused(Refused::NoReadIndex)) => Ok(None),
+            Err(error) => Err(error),
         }
     }
 
@@ -133,7 +164,10 @@ pub(crate) struct PeerClient {
     cluster: String,
     node: NodeId,
     target: NodeId,
-    url: String,
+    scheme: &'static str,
+    /// Used only while `contacts` has no route to the peer.
+    address: String,
+    contacts: Arc<Contacts>,
     append_deadline: Duration,
     disks: Arc<Disks>,
     rules: Arc<PeerRules>,
@@ -148,6 +182,8 @@ pub(crate) enum PeerRequestError {
     Late(Duration),
     #[error("{0}")]
     Refused(Refused),
+    #[error("status {0}")]
+    Status(StatusCode),
     #[error("{0}")]
     Failed(String),
 }
@@ -179,7 +215,12 @@ impl PeerClient {
     }
 
     fn request(&self, path: &str) -> RequestBuilder {
-        let request = RequestBuilder::new().method("POST").uri(format!("{}{path}", self.url));
+        let route = self.contacts.find_route(self.target);
+        self.request_at(route.as_ref().map_or(&self.address, |route| &route.peer), path)
+    }
+
+    fn request_at(&self, address: &str, path: &str) -> RequestBuilder {
+        let request = RequestBuilder::new().method("POST").uri(format!("{}://{address}{path}", self.scheme));
         let request = request.header(wire::CLUSTER_HEADER, &self.cluster).header(wire::TO_HEADER, self.target);
         let request = request.header(wire::FROM_HEADER, self.node).header(wire::DISK_HEADER, self.disks.own_disk());
         let (edition, seen) = (self.disks.own_edition(), self.disks.edition_of(self.target));
@@ -209,7 +250,9 @@ impl PeerClient {
         let response = self.send(request, codec::encode(body).into(), limit).await;
         response.map_err(|why| match why {
             PeerRequestError::Late(timeout) => self.late(action, timeout).into(),
-            PeerRequestError::Refused(_) | PeerRequestError::Failed(_) => Unreachable::new(&why).into(),
+            PeerRequestError::Refused(_) | PeerRequestError::Status(_) | PeerRequestError::Failed(_) => {
+                Unreachable::new(&why).into()
+            }
         })
     }
 
@@ -243,7 +286,7 @@ impl PeerClient {
         let body = response.bytes().await.map_err(failed)?;
         if !status.is_success() {
             let refused = serde_json::from_slice(&body).map(PeerRequestError::Refused);
-            return Err(refused.unwrap_or_else(|_| PeerRequestError::Failed(format!("status {status}"))));
+            return Err(refused.unwrap_or(PeerRequestError::Status(status)));
         }
         self.disks.check_response(self.target, &disk, edition).map_err(PeerRequestError::Refused)?;
         self.rules.record_rules(self.target, rules.as_deref());
@@ -292,8 +335,10 @@ impl PeerClient {
     }
 }
 
-fn failed(error: impl std::fmt::Debug) -> PeerRequestError {
-    PeerRequestError::Failed(format!("{error:?}"))
+/// Keeps only the root cause, such as "Connection refused".
+fn failed(error: impl std::error::Error) -> PeerRequestError {
+    let cause = std::iter::successors(error.source(), |cause| cause.source()).last();
+    PeerRequestError::Failed(cause.map_or_else(|| error.to_string(), ToString::to_string))
 }
 
 impl RaftNetworkV2<Types> for PeerClient {
@@ -352,7 +397,7 @@ impl RaftNetworkV2<Types> for PeerClient {
             sent = self.send_snapshot(vote, snapshot.snapshot, option.soft_ttl()) => sent.map_err(|why| match why {
                 PeerRequestError::Late(timeout) => self.late(RPCTypes::InstallSnapshot, timeout).into(),
                 PeerRequestError::Refused(Refused::BadSnapshot { .. }) => NetworkError::new(&why).into(),
-                PeerRequestError::Refused(_) | PeerRequestError::Failed(_) => Unreachable::new(&why).into(),
+                PeerRequestError::Refused(_) | PeerRequestError::Status(_) | PeerRequestError::Failed(_) => Unreachable::new(&why).into(),
             }),
         }
     }

@@ -17,6 +17,7 @@ use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
 
 use super::archive::{self, ArchiveRow};
 use super::clock::{Anchor, SleepGuard};
+use super::contact::{self, Contacts};
 use super::crash;
 use super::disks::Disks;
 use super::error::{Error, EventsError};
@@ -81,7 +82,10 @@ impl RaftNode {
         let Opened { store, replica, shelf, log, state_machine, writer, disks } = opened;
         let rules = Arc::new(PeerRules::new(options.node_id, options.rules_max));
         let sidelines = Arc::new(Sidelines::load(options.node_id, options.witness, options.data_dir.clone()));
-        let network = || Network::new(&options, disks.clone(), rules.clone(), sidelines.clone(), replica.clone());
+        let contacts = Arc::new(Contacts::default());
+        let network = || {
+            Network::new(&options, disks.clone(), rules.clone(), sidelines.clone(), replica.clone(), contacts.clone())
+        };
         let (network, for_raft) = (network(), network());
         let raft = Raft::new(options.node_id, config, for_raft, log, state_machine).await.map_err(|e| failed(&e))?;
         raft.runtime_config().elect(sidelines.own_status().is_none());
@@ -112,6 +116,7 @@ impl RaftNode {
         last_resort::watch(&inner);
         crash::watch(&inner);
         scrub::watch(&inner);
+        contact::watch(&inner);
         Ok(Self(inner))
     }
 
@@ -135,7 +140,8 @@ impl RaftNode {
 
     /// Returns the current leader, as far as this replica knows.
     pub fn leader(&self) -> Option<LeaderInfo> {
-        self.with_metrics(status::leader)
+        let LeaderInfo { node, api } = self.with_metrics(status::leader)?;
+        Some(LeaderInfo { node, api: self.network().contacts().find_route(node).map_or(api, |route| route.api) })
     }
 
     pub fn status(&self) -> Status {
@@ -306,10 +312,11 @@ impl RaftNode {
         self.with_metrics(RaftMetrics::clone)
     }
 
-    /// Returns this node's view of the membership. Falls back to the configured peers if no members are known yet.
+    /// Returns the members and their current addresses. Falls back to the configured peers if no members are known yet.
     pub fn peers(&self) -> BTreeMap<NodeId, Peer> {
         let members = self.metrics().membership_config;
-        let members: BTreeMap<_, _> = members.nodes().map(|(id, peer)| (*id, peer.clone())).collect();
+        let locate = |id, recorded: &Peer| self.network().contacts().find_route(id).unwrap_or_else(|| recorded.clone());
+        let members: BTreeMap<_, _> = members.nodes().map(|(id, peer)| (*id, locate(*id, peer))).collect();
         if members.is_empty() { self.0.options.peers.clone() } else { members }
     }
 

@@ -20,8 +20,8 @@ pub struct Options {
     pub node_id: NodeId,
     /// Directory for the identity file, the database and the snapshots.
     pub data_dir: PathBuf,
-    /// The initial members of the cluster, including this replica. Used to create the cluster, and to reach the peers
-    /// until the current members are known.
+    /// The initial members of the cluster, including this replica. Used to create the cluster, and to find members
+    /// whose addresses have changed.
     pub peers: BTreeMap<NodeId, Peer>,
     /// True if this node is a witness, which votes and stores the log but never takes charge.
     pub witness: bool,

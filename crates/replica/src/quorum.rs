@@ -16,15 +16,17 @@ use super::options::Options;
 use super::types::RaftMetrics;
 
 impl RaftNode {
-    /// Returns how many more voters can fail before the majority is lost. A leader counts only the voters that are
-    /// currently responding. Other replicas count all voters.
-    pub fn tolerates(&self) -> u64 {
+    /// Returns how many more voters can fail, in the worst case, without stopping the kitchen. Returns None unless this node is the
+    /// leader, because only the leader knows which voters are responding.
+    pub fn tolerates(&self) -> Option<u64> {
         let metrics = self.metrics();
-        let heard = self.is_leading().then(|| responding_members(&metrics, response_limit(self.options())));
+        let heard = self.is_leading().then(|| responding_members(&metrics, response_limit(self.options())))?;
         let configs = metrics.membership_config.membership().get_joint_config();
-        let counted =
-            |voters: &BTreeSet<NodeId>| heard.as_ref().map_or(voters.len(), |h| voters.intersection(h).count());
-        configs.iter().map(|voters| tolerates(voters.len(), counted(voters))).min().unwrap_or(0) as u64
+        let spare_votes =
+            configs.iter().map(|voters| tolerates(voters.len(), voters.intersection(&heard).count())).min()?;
+        // A majority is not enough: one of the remaining nodes must be allowed to take charge.
+        let eligible = self.eligible_successors().len() + usize::from(self.sideline().is_none());
+        Some(spare_votes.min(eligible.saturating_sub(1)) as u64)
     }
 }
 

@@ -35,6 +35,7 @@ pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
         .route(wire::TRANSFER, post(transfer))
         .route(wire::READ_INDEX, post(read_index))
         .route(wire::MAINTENANCE, post(maintenance))
+        .route(wire::GREET, post(greet))
         .route(wire::ALIVE, post(move || alive(stop)))
         .layer(DefaultBodyLimit::max(wire::BODY_BYTES_MAX))
         .route(wire::SNAPSHOT, post(snapshot))
@@ -168,6 +169,10 @@ async fn transfer(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>,
 async fn read_index(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {
     let index = node.read_index().await.map_err(|_| Refused::NoReadIndex)?;
     Ok(codec::encode(&index))
+}
+
+async fn greet(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) -> Result<Vec<u8>, Refused> {
+    Ok(codec::encode(&node.answer_greeting(number(&headers, wire::FROM_HEADER), body(&bytes)?)))
 }
 
 async fn maintenance(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {

@@ -40,6 +40,7 @@ pub(crate) mod key {
     pub const EVENTS_FLOOR: &str = "events_floor";
     pub const PEER_DISKS: &str = "peer_disks";
     pub const PEER_EDITIONS: &str = "peer_editions";
+    pub const USED_IDS: &str = "used_ids";
     pub const LINEAGE: &str = "lineage";
 }
 

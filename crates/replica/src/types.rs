@@ -34,6 +34,12 @@ pub struct Peer {
     pub api: String,
 }
 
+impl fmt::Display for Peer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} (API {})", self.peer, self.api)
+    }
+}
+
 /// A kitchen entry. The log, the replication code and the kitchen share one copy.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]

@@ -12,6 +12,7 @@ pub(crate) const TRANSFER: &str = "/raft/transfer";
 pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
 pub(crate) const READ_INDEX: &str = "/raft/read-index";
 pub(crate) const MAINTENANCE: &str = "/raft/maintenance";
+pub(crate) const GREET: &str = "/raft/greet";
 /// The response stays open as long as this process is running, so that the caller notices when the process ends.
 pub(crate) const ALIVE: &str = "/raft/alive";
 
@@ -65,7 +66,7 @@ pub enum Refused {
     OtherDisk { node: NodeId },
     /// The data directory of the node is an old copy, which lacks votes or entries that the node had acknowledged.
     #[error(
-        "the data directory of node {node} is an old copy: its identity file has version {edition}, but its peers have seen version {seen}. \
+        "the data directory of node {node} was emptied or is an old copy: its identity file has version {edition}, but its peers have seen version {seen}. \
          Remove the node from the cluster, empty the directory, and let it join under a new node ID (docs/operate/replicas.md)"
     )]
     OldCopy {

@@ -7,7 +7,11 @@ use std::time::Duration;
 
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use serde::{Deserialize, Serialize};
+use tracing::{Level, Metadata};
 use tracing_subscriber::EnvFilter;
+use tracing_subscriber::filter::{LevelFilter, filter_fn};
+use tracing_subscriber::layer::SubscriberExt;
+use tracing_subscriber::util::SubscriberInitExt;
 
 use super::escape::{EscapedFields, EscapedLines};
 
@@ -41,14 +45,28 @@ pub fn start(options: &Options) {
     let filter = EnvFilter::try_from_default_env()
         .or_else(|_| EnvFilter::try_new(&options.filter))
         .unwrap_or_else(|_| EnvFilter::new("info"));
+    let is_debugging = filter.max_level_hint() >= Some(LevelFilter::DEBUG);
+    let quiet = filter_fn(move |line| is_debugging || !is_raft_retry(line));
     let colours = std::io::stderr().is_terminal();
     let logs = tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(std::io::stderr);
     let started = match options.format {
-        LogFormat::Text => logs.with_target(false).fmt_fields(EscapedFields).try_init(),
-        LogFormat::Json => logs.json().flatten_event(true).with_writer(|| EscapedLines).try_init(),
+        LogFormat::Text => logs.with_target(false).fmt_fields(EscapedFields).finish().with(quiet).try_init(),
+        LogFormat::Json => logs.json().flatten_event(true).with_writer(|| EscapedLines).finish().with(quiet).try_init(),
     };
     // Tests start logging several times in one process. Only the first call has an effect.
     drop(started);
+}
+
+/// openraft logs every failed request to a peer, about 18 times a second. The replica itself reports unreachable peers and storage errors.
+fn is_raft_retry(line: &Metadata<'_>) -> bool {
+    match line.target() {
+        "openraft::core::heartbeat::worker"
+        | "openraft::core::raft_core"
+        | "openraft::engine::handler::replication_handler"
+        | "openraft::replication" => *line.level() == Level::WARN,
+        "openraft::replication::snapshot_transmitter" => *line.level() == Level::ERROR,
+        _ => false,
+    }
 }
 
 /// Upper bounds of the histogram buckets, in seconds. They cover everything from in-memory reads to writes that wait for an election.

@@ -57,6 +57,20 @@ pub enum Cluster {
         #[arg(long)]
         node_api: String,
     },
+    /// Change the addresses of a running replica, even without a majority.
+    ///
+    /// Use this if the replica is no longer reachable at its configured address, and you can't restart it with a corrected file.
+    Address {
+        /// Node ID of the replica.
+        #[arg(long)]
+        node: u64,
+        /// New peer address (host:port).
+        #[arg(long)]
+        peer: String,
+        /// New client API address (host:port).
+        #[arg(long)]
+        node_api: String,
+    },
     /// Turn maintenance mode on or off for a replica.
     ///
     /// In maintenance mode, the replica still votes, but hands over leadership and never takes charge. The mode persists across
@@ -98,6 +112,11 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
         Cluster::Replace { node, with, peer, node_api } => {
             let body = json!({ "node": node, "with": with, "peer": peer, "api": node_api });
             let answer = repeat_until_caught_up(session, "/v1/cluster/replace", body, with).await?;
+            session.print(out, &answer, show)
+        }
+        Cluster::Address { node, peer, node_api } => {
+            let body = json!({ "node": node, "peer": peer, "api": node_api });
+            let answer = session.client.send(Method::POST, "/v1/cluster/address", body).await?;
             session.print(out, &answer, show)
         }
         Cluster::Leave { node } => {
@@ -154,6 +173,16 @@ async fn progress(session: &Session, new_node: u64) -> Option<String> {
     })
 }
 
+/// Trusts only the leader's number, because followers of earlier releases report the best case.
+fn describe_tolerance(c: &Value) -> String {
+    let leader = c["members"].as_array().into_iter().flatten().find(|m| m["node"] == c["leader"]);
+    match (c["tolerates"].as_u64(), leader) {
+        (Some(count), _) if c["seen_by"] == c["leader"] => format!("the loss of {count} more voters"),
+        (_, Some(leader)) => format!("unknown: ask the leader, at {}", text(leader, "/api")),
+        (_, None) => "unknown: this replica knows no leader".to_owned(),
+    }
+}
+
 fn show(c: &Value) -> String {
     let quorum = c["quorum_age_ms"].as_u64().map_or("-".to_owned(), |ms| format!("{ms} ms ago"));
     let log = ["last", "committed", "applied", "snapshot"].map(|n| format!("{n} {}", text(c, &format!("/log/{n}"))));
@@ -169,7 +198,7 @@ fn show(c: &Value) -> String {
         ("log", log.join(", ")),
         ("last quorum", quorum),
         ("in charge", text(c, "/tenure/in_charge")),
-        ("tolerates", format!("the loss of {} more voters", text(c, "/tolerates"))),
+        ("tolerates", describe_tolerance(c)),
     ]);
     let members = c["members"].as_array().map_or(&[][..], Vec::as_slice);
     let role = |m: &Value| match m["sideline"].as_str() {

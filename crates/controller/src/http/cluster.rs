@@ -151,7 +151,7 @@ pub async fn transfer(
 }
 
 /// Maximum length of `host:port`, in characters. DNS limits a host name to 253.
-const ADDRESS_LENGTH_MAX: usize = 259;
+pub(super) const ADDRESS_LENGTH_MAX: usize = 259;
 
 /// Maximum length of an error message in the audit log, in characters.
 const REFUSAL_LENGTH_MAX: usize = 500;
@@ -205,7 +205,7 @@ pub async fn join(
 }
 
 /// Returns the state of the cluster after a membership change. If the change failed, records the error in the audit log and returns it.
-async fn changed(
+pub(super) async fn changed(
     api: Api,
     asked: &AuditContext,
     act: Act,
@@ -356,7 +356,7 @@ fn catching_up(node: NodeId, peer: &str) -> Problem {
 
 impl Api {
     /// Records a cluster change in the audit log before it is made. If recording fails, the change must not be made.
-    async fn note(&self, asked: &AuditContext, act: Act, refused: Option<String>) -> Result<(), Problem> {
+    pub(super) async fn note(&self, asked: &AuditContext, act: Act, refused: Option<String>) -> Result<(), Problem> {
         self.write(asked.clone(), Command::NoteAct { act, refused }).await.map(drop)
     }
 

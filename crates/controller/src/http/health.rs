@@ -61,7 +61,7 @@ fn warnings(api: &Api) -> Vec<String> {
     let low = format!("the disk is nearly full: {free} MB are free, and {min} MB are needed. Free up space");
     let in_maintenance = matches!(api.node().sideline(), Some(Sideline::Maintenance));
     let in_maintenance = in_maintenance.then(|| "this node is in maintenance: it votes, but can't lead".to_owned());
-    space.is_low().then_some(low).into_iter().chain(in_maintenance).collect()
+    space.is_low().then_some(low).into_iter().chain(in_maintenance).chain(api.node().clock_warning()).collect()
 }
 
 async fn reasons(api: &Api) -> Vec<String> {

@@ -25,6 +25,8 @@ pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let mut page = Page::default();
     page.add_kitchen(&api.node().kitchen());
     page.add_cluster(&super::cluster::show(State(api.clone())).await.body, api.node().is_leading());
+    let is_suspect = api.node().clock_warning().is_some();
+    page.gauge("brigade_clock_suspect", "1 if this replica's wall clock may be wrong.", is_suspect.into());
     if let Some(more) = &api.sources().more_metrics {
         page.0.push_str(&more());
     }

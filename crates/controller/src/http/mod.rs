@@ -6,6 +6,7 @@
 //! internal types are never serialized. `node.rs` starts the API with `Api::router` and `serve`.
 
 pub mod access;
+mod address;
 mod answer;
 mod audit;
 mod backend;
@@ -243,6 +244,7 @@ fn operator_routes() -> OpenApiRouter<Api> {
         .routes(routes!(backup::back_up))
         .routes(routes!(cluster::replace))
         .routes(routes!(cluster::maintenance))
+        .routes(routes!(address::set))
 }
 
 async fn unknown_route() -> Problem {

@@ -14,14 +14,14 @@ async fn removing_replica_is_rejected_if_too_few_voters_respond() {
     cluster.stop(dead).await;
     let leader = cluster.leader().await;
     let alive = (1..=3).find(|id| ![dead, leader.node_id()].contains(id)).unwrap();
-    wait_for("the leader to notice the dead replica", || (leader.tolerates() == 0).then_some(())).await;
+    wait_for("the leader to notice the dead replica", || (leader.tolerates() == Some(0)).then_some(())).await;
     let refused = leader.leave(alive).await.unwrap_err();
     let voters = (1..=3).filter(|id| *id != alive).collect();
     assert_eq!(refused, MemberError::NoQuorum { missing: vec![dead], voters }, "{refused}");
     assert_eq!(leader.status().voters.len(), 3);
     leader.leave(dead).await.unwrap();
     assert_eq!(leader.status().voters.len(), 2);
-    assert_eq!(leader.tolerates(), 0);
+    assert_eq!(leader.tolerates(), Some(0));
     cluster.write().await;
     leader.leave(alive).await.unwrap();
     cluster.write().await;
@@ -98,7 +98,7 @@ async fn two_node_cluster_needs_both_nodes_for_writes() {
     let index = cluster.write().await.index;
     cluster.wait_until_applied(index).await;
     let leader = cluster.leader().await;
-    assert_eq!(leader.tolerates(), 0);
+    assert_eq!(leader.tolerates(), Some(0));
     let other = 3 - leader.node_id();
     cluster.stop(other).await;
     wait_for("the last acknowledgement to become old", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;

@@ -135,7 +135,11 @@ pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
         Ok(caller) => {
             super::shares::assign_connection(&request, &caller);
             request.extensions_mut().insert(caller.clone());
-            let mut response = forward::to_leader(api, request, next).await;
+            let is_handled_here = super::address::is_handled_here(api, request.uri().path());
+            let mut response = match is_handled_here.await {
+                true => next.run(request).await,
+                false => forward::to_leader(api, request, next).await,
+            };
             // `edge` describes the cluster only to known callers.
             response.extensions_mut().insert(caller);
             response

@@ -65,7 +65,7 @@ pub const OPEN: [Rule; 3] =
     [("GET", "/livez", Who::Anyone), ("GET", "/readyz", Who::Anyone), ("GET", "/openapi.json", Who::Anyone)];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 55] = [
+pub const RULES: [Rule; 56] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -116,6 +116,7 @@ pub const RULES: [Rule; 55] = [
     ("POST", "/v1/cluster/leave", Who::Root),
     ("GET", "/v1/cluster/backup", ADMIN_ONLY),
     ("POST", "/v1/cluster/replace", Who::Root),
+    ("POST", "/v1/cluster/address", Who::Root),
     ("POST", "/v1/cluster/maintenance", ADMIN_ONLY),
     ("GET", "/v1/audit", OPERATE),
     ("GET", "/v1/tokens", ADMIN_ONLY),

@@ -26,9 +26,8 @@ pub struct ClusterView {
     pub term: u64,
     /// Members of the cluster: voters and learners.
     pub members: Vec<MemberView>,
-    /// Number of additional voters that can fail without stopping the kitchen. The leader counts only the voters that it can reach now. Other
-    /// replicas count all voters.
-    pub tolerates: u64,
+    /// Number of additional voters that can fail without stopping the kitchen. Only known to the leader.
+    pub tolerates: Option<u64>,
     /// Raft log of the replica that served the request.
     pub log: LogView,
     /// Milliseconds since a majority of the voters last acknowledged the leader. Only known to the leader.

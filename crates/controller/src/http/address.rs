@@ -1,0 +1,76 @@
+//! Changes a member's addresses. This is the only write that works without a leader, because wrong addresses may prevent an election.
+
+use axum::extract::State;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::{Act, AuditContext, NodeId};
+use brigade_replica::Peer;
+
+use super::answer::Answer;
+use super::cluster::{self, ADDRESS_LENGTH_MAX};
+use super::extract::{Json, check_text};
+use super::problems::{Kind, Problem};
+use super::requester::Requester;
+use super::views::cluster::ClusterView;
+use super::{Api, health};
+
+/// New addresses of a member.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "node": 2, "peer": "10.0.1.12:7300", "api": "10.0.1.12:7400" })))]
+pub struct AddressBody {
+    /// Node ID of the replica.
+    #[schema(value_type = u64)]
+    node: NodeId,
+    /// Address at which other replicas reach the replica: `host:port`.
+    peer: String,
+    /// Address at which API clients reach the replica: `host:port`.
+    api: String,
+}
+
+/// Returns true if this replica must handle a request instead of forwarding it.
+pub async fn is_handled_here(api: &Api, path: &str) -> bool {
+    path == "/v1/cluster/address" && health::cut_off(api).await.is_some()
+}
+
+/// `POST /v1/cluster/address`: changes the addresses of a running replica.
+///
+/// The replica must respond at the new peer address, and no longer at its configured one. The request also works without a quorum. In
+/// that case, the next leader updates the membership, and there is no audit record.
+#[utoipa::path(
+    post,
+    path = "/v1/cluster/address",
+    operation_id = "set_address",
+    tag = "cluster",
+    request_body = AddressBody,
+    responses((status = 200, body = ClusterView)),
+    extensions(("x-problems" = json!([Kind::MembersUnchanged]))),
+)]
+pub async fn set(
+    State(api): State<Api>,
+    requester: Requester,
+    Json(body): Json<AddressBody>,
+) -> Result<Answer<ClusterView>, Problem> {
+    let (node, new) =
+        (body.node, Peer { peer: check_address("peer", body.peer)?, api: check_address("api", body.api)? });
+    let asked = AuditContext { change: format!("node {node} moves"), ..requester.context_from_headers()? };
+    if !api.node().is_leading() || health::cut_off(&api).await.is_some() {
+        api.node().suggest_addresses(node, new.clone()).await?;
+        tracing::warn!("{} set the address of node {node} to {new}, without a majority", asked.actor);
+        return Ok(cluster::show(State(api)).await);
+    }
+    // Record this as a join, so that replicas of any version can decode it. The `change` field marks it as a move.
+    let act = Act::Join { node, peer: new.peer.clone() };
+    api.note(&asked, act.clone(), None).await?;
+    let moved = api.node().set_addresses(node, new).await;
+    cluster::changed(api, &asked, act, moved).await
+}
+
+fn check_address(field: &'static str, address: String) -> Result<String, Problem> {
+    let address = check_text(field, address, ADDRESS_LENGTH_MAX)?;
+    match crate::config::is_host_and_port(&address) {
+        true => Ok(address),
+        false => Err(Problem::new(Kind::Invalid, format!("{field} is {address:?}: use host:port"))),
+    }
+}

@@ -1,0 +1,158 @@
+//! Keeps in contact with the other members: once a second, each replica exchanges a `Greeting` with each of them.
+//!
+//! Greetings need no leader, so they find members whose addresses have changed even if there is no majority. They also reveal
+//! unreachable members and wrong clocks. A wrong address is harmless, because every request checks the cluster, the node and the disk.
+//! Nothing in this module may affect votes or leases.
+
+mod book;
+mod moves;
+mod outages;
+mod wall_clock;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures::future::join_all;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+
+use brigade_kitchen::NodeId;
+use brigade_net::clock::{boottime_ms, wall_ms};
+
+use super::node::{Inner, RaftNode};
+use super::types::{LogId, Peer, StoredMembership};
+
+use book::AddressBook;
+use outages::Outages;
+use wall_clock::WallClock;
+
+/// Pause between two rounds of greetings.
+const ROUND_PAUSE: Duration = Duration::from_secs(1);
+
+/// The body of a greeting, and of its response.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Greeting {
+    /// The sender's addresses, from its own configuration. None if they are wildcards.
+    configured: Option<Peer>,
+    round: Round,
+    /// Addresses that an operator has given to the sender.
+    hints: BTreeMap<NodeId, Peer>,
+    used_ids: BTreeSet<NodeId>,
+    wall_ms: u64,
+}
+
+/// The result of a replica's latest round of greetings.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Round {
+    /// The membership with which the round began.
+    membership: Option<LogId>,
+    /// The members that responded, and their addresses.
+    reached: BTreeMap<NodeId, Peer>,
+}
+
+/// Knowledge gained from greetings. It is kept only in memory.
+#[derive(Default)]
+pub(crate) struct Contacts {
+    book: Mutex<AddressBook>,
+    outages: Mutex<Outages>,
+    clock: Mutex<WallClock>,
+}
+
+impl Contacts {
+    /// Returns the addresses to use for a member, instead of those in the membership.
+    pub fn find_route(&self, node: NodeId) -> Option<Peer> {
+        self.book.lock().routes.get(&node).cloned()
+    }
+}
+
+pub(super) fn watch(inner: &Arc<Inner>) {
+    let node = RaftNode::of(inner.clone());
+    *node.contacts().clock.lock() = WallClock::start(node.kitchen().meta().wall, wall_ms(), boottime_ms());
+    tokio::spawn(follow(Arc::downgrade(inner)));
+}
+
+/// Runs rounds of greetings until the replica stops.
+async fn follow(inner: Weak<Inner>) {
+    let find_node = || inner.upgrade().map(RaftNode::of).filter(|node| !node.is_stopped());
+    if let Some(node) = find_node() {
+        node.adopt_configured_addresses().await;
+    }
+    while let Some(node) = find_node() {
+        node.run_round().await;
+        drop(node);
+        tokio::time::sleep(ROUND_PAUSE).await;
+    }
+}
+
+impl RaftNode {
+    /// Returns the reason to doubt this machine's wall clock, if there is one.
+    pub fn clock_warning(&self) -> Option<String> {
+        self.contacts().clock.lock().warning.clone()
+    }
+
+    pub(crate) fn answer_greeting(&self, from: NodeId, greeting: Greeting) -> Greeting {
+        if from != self.node_id() && self.is_member(from) {
+            self.disks().add_used_ids(&greeting.used_ids);
+            self.contacts().book.lock().requests.insert(from, greeting);
+        }
+        self.write_greeting()
+    }
+
+    /// Greets a member at one address. Returns None if it responds, but runs a release without greetings.
+    pub(crate) async fn greet(&self, node: NodeId, at: &Peer) -> Result<Option<Greeting>, String> {
+        let limit = super::quorum::response_limit(self.options());
+        let response = self.network().greet(node, at, &self.write_greeting(), limit).await;
+        response.map_err(|why| format!("{}: {why}", at.peer))
+    }
+
+    fn contacts(&self) -> &Contacts {
+        self.network().contacts()
+    }
+
+    fn write_greeting(&self) -> Greeting {
+        let (configured, used_ids) = (self.find_configured(self.node_id()), self.disks().list_used_ids());
+        let book = self.contacts().book.lock();
+        Greeting { configured, round: book.round.clone(), hints: book.hints.clone(), used_ids, wall_ms: wall_ms() }
+    }
+
+    async fn run_round(&self) {
+        let members: Arc<StoredMembership> = self.metrics().membership_config;
+        let others = members.nodes().filter(|(id, _)| **id != self.node_id());
+        let found = join_all(others.map(|(id, recorded)| self.find_member(*id, recorded))).await;
+        let round = Round { membership: *members.log_id(), reached: found.into_iter().flatten().collect() };
+        self.contacts().book.lock().end_round(round, |id| members.get_node(id).is_some());
+        self.contacts().clock.lock().check(wall_ms(), boottime_ms());
+        if self.is_leading() {
+            self.record_moves(&members).await;
+        }
+    }
+
+    /// Tries all known addresses of a member, and returns the first one at which it responds.
+    async fn find_member(&self, node: NodeId, recorded: &Peer) -> Option<(NodeId, Peer)> {
+        let candidates = self.contacts().book.lock().list_candidates(node, recorded, self.find_configured(node));
+        let mut failures = Vec::new();
+        for candidate in candidates {
+            match self.greet(node, &candidate).await {
+                Ok(response) => return Some((node, self.accept_response(node, candidate, response))),
+                Err(why) => failures.push(why),
+            }
+        }
+        if let Some(line) = self.contacts().outages.lock().record_failure(node, boottime_ms()) {
+            tracing::warn!("{line} ({})", failures.join("; "));
+        }
+        None
+    }
+
+    fn accept_response(&self, node: NodeId, at: Peer, response: Option<Greeting>) -> Peer {
+        if let Some(line) = self.contacts().outages.lock().record_success(node, boottime_ms()) {
+            tracing::info!("{line}");
+        }
+        if let Some(response) = &response {
+            self.contacts().clock.lock().compare_with_peer(response.wall_ms, wall_ms());
+            self.disks().add_used_ids(&response.used_ids);
+        }
+        self.contacts().book.lock().set_route(node, at, response.unwrap_or_default())
+    }
+}

@@ -1,0 +1,106 @@
+//! Changes the addresses of members. The leader writes an address into the membership only after the member has responded there.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use openraft::{ChangeMembers, Precondition};
+use tokio::time::timeout;
+
+use brigade_kitchen::NodeId;
+
+use super::{Peer, RaftNode, StoredMembership};
+use crate::error::MemberError;
+
+impl RaftNode {
+    /// Tells this replica where a member is, which needs no majority. The other replicas learn the addresses from its greetings.
+    pub async fn suggest_addresses(&self, node: NodeId, new: Peer) -> Result<(), MemberError> {
+        self.check_addresses(node, &new).await.map_err(MemberError::Refused)?;
+        let mut book = self.contacts().book.lock();
+        if node != self.node_id() {
+            book.routes.insert(node, new.clone());
+        }
+        book.hints.insert(node, new);
+        Ok(())
+    }
+
+    /// Changes a member's addresses in the membership. Called on the leader. Idempotent.
+    pub async fn set_addresses(&self, node: NodeId, new: Peer) -> Result<(), MemberError> {
+        self.suggest_addresses(node, new.clone()).await?;
+        self.write_addresses(&self.metrics().membership_config, BTreeMap::from([(node, new)])).await
+    }
+
+    async fn check_addresses(&self, node: NodeId, new: &Peer) -> Result<(), String> {
+        if !self.is_member(node) {
+            return Err(format!("node {node} is not a member"));
+        }
+        let unreachable = |why| format!("node {node} can't be reached ({why}): start it, or correct the address");
+        let configured = self.greet(node, new).await.map_err(unreachable)?.and_then(|response| response.configured);
+        match configured {
+            Some(own) if own != *new && self.greet(node, &own).await.is_ok() => Err(format!(
+                "node {node} still responds at its configured address, {own}: change `nodes` in its file, and restart it"
+            )),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Returns a node's addresses from this replica's configuration. Ignores wildcards such as 0.0.0.0.
+    pub(super) fn find_configured(&self, node: NodeId) -> Option<Peer> {
+        let is_wildcard = |address: &str| address.parse().is_ok_and(|at: SocketAddr| at.ip().is_unspecified());
+        self.options().peers.get(&node).filter(|at| !is_wildcard(&at.peer) && !is_wildcard(&at.api)).cloned()
+    }
+
+    /// Uses the configured addresses until the first round of greetings shows which ones work.
+    pub(super) async fn adopt_configured_addresses(&self) {
+        let read = self.raft().with_raft_state(|state| state.membership_state.effective().membership().clone());
+        let Ok(members) = read.await else { return };
+        for (id, recorded) in members.nodes() {
+            let Some(configured) = self.find_configured(*id).filter(|at| at != recorded) else { continue };
+            tracing::warn!("Node {id} is at {configured} in the configuration, but at {recorded} in the membership");
+            if *id != self.node_id() {
+                self.contacts().book.lock().routes.insert(*id, configured);
+            }
+        }
+    }
+
+    /// Records where the voters responded in the latest round. Skips learners, because a retry of `join` compares their addresses.
+    pub(super) async fn record_moves(&self, members: &StoredMembership) {
+        let mut found = self.contacts().book.lock().round.reached.clone();
+        found.extend(self.find_own_addresses(members).map(|own| (self.node_id(), own)));
+        found.retain(|id, _| members.voter_ids().any(|voter| voter == *id));
+        if let Err(error) = self.write_addresses(members, found).await {
+            tracing::debug!("The new addresses will be recorded later: {error}");
+        }
+    }
+
+    fn find_own_addresses(&self, members: &StoredMembership) -> Option<Peer> {
+        let (own, book) = (self.node_id(), self.contacts().book.lock());
+        match members.voter_ids().eq([own]) {
+            true => book.hints.get(&own).cloned().or_else(|| self.find_configured(own)),
+            false => book.find_own_addresses(own),
+        }
+    }
+
+    async fn write_addresses(
+        &self,
+        members: &StoredMembership,
+        mut moved: BTreeMap<NodeId, Peer>,
+    ) -> Result<(), MemberError> {
+        moved.retain(|id, new| members.get_node(id).is_some_and(|old| old != new));
+        if moved.is_empty() {
+            return Ok(());
+        }
+        // Any change would also complete the unfinished one, without checking that enough voters respond.
+        if members.membership().get_joint_config().len() > 1 {
+            return Err(MemberError::Refused("a change of the voters is unfinished: complete it first".to_owned()));
+        }
+        // Without this condition, a member that has just been removed would be added again.
+        let unchanged = Precondition::LastMembershipLogId { last_membership_log_id: *members.log_id() };
+        let change = self.raft().change_membership_if(ChangeMembers::SetNodes(moved.clone()), true, [unchanged]);
+        let changed = timeout(self.options().propose_limit, change).await.map_err(|_| MemberError::TimedOut)?;
+        changed.map_err(|error| self.member_error(error))?;
+        for (id, old, new) in members.nodes().filter_map(|(id, old)| Some((id, old, moved.get(id)?))) {
+            tracing::info!("Node {id} has moved from {old} to {new}");
+        }
+        Ok(())
+    }
+}
