@@ -1,7 +1,13 @@
 //! Tests node failure, replacement and maintenance with real controller processes while orders are in progress, with and without a witness.
 
+#[path = "members/addresses.rs"]
+mod addresses;
 #[path = "support/process.rs"]
 mod process;
+#[path = "members/reports.rs"]
+mod reports;
+#[path = "members/variables.rs"]
+mod variables;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -9,6 +15,8 @@ use std::time::{Duration, Instant};
 
 use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
+
+const ALL: [u64; 3] = [1, 2, 3];
 
 /// The addresses of a node.
 #[derive(Clone)]
@@ -23,6 +31,8 @@ struct Site {
     broker: String,
     addresses: BTreeMap<u64, Addresses>,
     witness: Option<u64>,
+    /// Environment variables for the next start of each node.
+    environment: BTreeMap<u64, Vec<(String, PathBuf)>>,
     controllers: BTreeMap<u64, Process>,
     others: Vec<Process>,
     http: reqwest::Client,
@@ -32,6 +42,17 @@ struct Site {
 impl Site {
     /// Starts a kitchen with the given number of nodes, and waits until it is NORMAL.
     fn open(nodes: u64, witness: Option<u64>) -> Self {
+        let mut site = Self::without_devices(nodes, witness);
+        let broker = site.broker.clone();
+        site.start_other(&["device", "--kitchen", "k1", "--broker", &broker, "--speed-pct", "6000"], "devices.log");
+        wait_for("the kitchen to be NORMAL", || {
+            let at = site.in_charge()?;
+            (site.get(at, "/v1/kitchen")["state"] == "NORMAL").then_some(())
+        });
+        site
+    }
+
+    fn without_devices(nodes: u64, witness: Option<u64>) -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let own_addresses = |n| (n, Addresses { peer: free_address(), api: free_address() });
         let address = free_address();
@@ -40,6 +61,7 @@ impl Site {
             broker: format!("mqtt://{address}"),
             addresses: (1..=nodes).map(own_addresses).collect(),
             witness,
+            environment: BTreeMap::new(),
             controllers: BTreeMap::new(),
             others: Vec::new(),
             http: brigade::tls::Dialer::plain()
@@ -53,12 +75,7 @@ impl Site {
         site.start_other(&["broker", "--listen", &address], "broker.log");
         let members: Vec<u64> = site.addresses.keys().copied().collect();
         members.iter().for_each(|n| site.start(*n, &members));
-        let broker = site.broker.clone();
-        site.start_other(&["device", "--kitchen", "k1", "--broker", &broker, "--speed-pct", "6000"], "devices.log");
-        wait_for("the kitchen to be NORMAL", || {
-            let at = site.in_charge()?;
-            (site.get(at, "/v1/kitchen")["state"] == "NORMAL").then_some(())
-        });
+        wait_for("a node to take charge", || site.in_charge());
         site
     }
 
@@ -86,8 +103,13 @@ impl Site {
         let config = self.dir.path().join(format!("node{node}.toml"));
         std::fs::write(&config, text).expect("the directory is writable");
         let log = self.dir.path().join(format!("node{node}.log"));
-        let process = Process::start(brigade(&["controller", "--config", &config.to_string_lossy()]), &log);
-        self.controllers.insert(node, process);
+        let mut command = brigade(&["controller", "--config", &config.to_string_lossy()]);
+        command.envs(self.environment.get(&node).cloned().unwrap_or_default());
+        self.controllers.insert(node, Process::start(command, &log));
+    }
+
+    fn read_log(&self, node: u64) -> String {
+        std::fs::read_to_string(self.dir.path().join(format!("node{node}.log"))).expect("the node has been started")
     }
 
     /// Kills a controller (SIGKILL).
@@ -177,13 +199,17 @@ fn kitchen_with_witness_tolerates_loss_of_any_node() {
     assert_eq!(witness["tenure"]["tenures"], 0, "{witness}");
     assert_eq!(witness["tenure"]["brokers"], json!([]), "the witness must not connect to a broker");
     site.start(first, &[1, 2, 3]);
-    wait_for("all three nodes to respond", || (site.get(second, "/v1/cluster")["tolerates"] == 1).then_some(()));
+    wait_for("all three nodes to respond", || {
+        (site.get(site.in_charge()?, "/v1/cluster")["tolerates"] == 1).then_some(())
+    });
     let shown = site.ctl_done(&["cluster", "status"]);
     assert!(shown.contains("(witness)"), "{shown}");
     site.kill(3);
     site.cook("without-witness");
     site.start(3, &[1, 2, 3]);
-    wait_for("all three nodes to respond", || (site.get(second, "/v1/cluster")["tolerates"] == 1).then_some(()));
+    wait_for("all three nodes to respond", || {
+        (site.get(site.in_charge()?, "/v1/cluster")["tolerates"] == 1).then_some(())
+    });
     site.kill(second);
     assert_eq!(wait_for("the first node to take charge again", || site.in_charge()), first);
     site.cook("last");

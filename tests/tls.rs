@@ -1,6 +1,8 @@
 //! Tests a kitchen of three nodes that uses TLS for the API, the broker and the connections between replicas. Clients without the required
 //! certificate must get no response.
 
+#[path = "tls/networks.rs"]
+mod networks;
 #[path = "support/process.rs"]
 mod process;
 #[path = "tls/thieves.rs"]

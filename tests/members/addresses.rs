@@ -1,0 +1,117 @@
+//! Tests replicas whose addresses change.
+
+use super::*;
+
+fn reserve_on(host: &str) -> Addresses {
+    let [peer, api] = [(); 2].map(|()| free_address().replace("127.0.0.1", host));
+    Addresses { peer, api }
+}
+
+impl Site {
+    /// Makes a node listen at these addresses from its next start, regardless of `nodes`.
+    fn listen_at(&mut self, node: u64, at: &Addresses) {
+        let variables = [("BRIGADE_LISTEN_PEER", &at.peer), ("BRIGADE_LISTEN_API", &at.api)];
+        let variables = variables.map(|(name, at)| (name.to_owned(), at.replace("localhost", "127.0.0.1").into()));
+        self.environment.insert(node, variables.into());
+    }
+
+    /// Restarts nodes at new addresses that no file mentions.
+    fn move_unannounced(&mut self, nodes: &[u64], host: &str) {
+        let moved: Vec<_> = nodes.iter().map(|node| (*node, reserve_on(host))).collect();
+        nodes.iter().for_each(|node| self.kill(*node));
+        for (node, at) in &moved {
+            self.listen_at(*node, at);
+            self.start(*node, &ALL);
+        }
+        self.addresses.extend(moved);
+        wait_for("the nodes to start", || ALL.iter().all(|node| self.get(*node, "/readyz").is_object()).then_some(()));
+    }
+
+    fn set_address(&self, node: u64, at: &Addresses) -> Ended {
+        self.ctl(&["cluster", "address", "--node", &node.to_string(), "--peer", &at.peer, "--node-api", &at.api])
+    }
+
+    fn wait_for_membership(&self) {
+        let wanted: Vec<Value> = self.addresses.values().map(|at| json!([at.peer, at.api])).collect();
+        for node in self.controllers.keys() {
+            wait_for(&format!("node {node} to have the addresses {wanted:?}"), || {
+                let cluster = self.get(*node, "/v1/cluster");
+                cluster["members"]
+                    .as_array()?
+                    .iter()
+                    .map(|m| json!([m["peer"], m["api"]]))
+                    .eq(wanted.clone())
+                    .then_some(())
+            });
+        }
+    }
+}
+
+#[test]
+fn kitchen_with_all_addresses_changed_keeps_its_orders() {
+    let mut site = Site::without_devices(3, None);
+    site.order("before");
+    site.wait_for_membership();
+    let old = site.addresses.clone();
+    site.controllers.clear();
+    // Node 2 gets the former address of node 1, as it can with DHCP.
+    site.addresses = [(1, reserve_on("127.0.0.2")), (2, old[&1].clone()), (3, reserve_on("localhost"))].into();
+    site.listen_at(3, &site.addresses[&3].clone());
+    ALL.iter().for_each(|node| site.start(*node, &ALL));
+    site.wait_for_membership();
+    wait_for("the order", || (site.get(3, "/v1/orders/before")["id"] == "before").then_some(()));
+    site.order("after");
+    let log = site.read_log(1);
+    assert!(log.lines().any(|line| line.contains(&old[&3].peer) && line.contains(&site.addresses[&3].peer)), "{log}");
+}
+
+#[test]
+fn moved_node_is_found_despite_outdated_files() {
+    let mut site = Site::without_devices(3, None);
+    site.wait_for_membership();
+    site.kill(3);
+    let new = reserve_on("127.0.0.2");
+    let old = site.addresses.insert(3, new.clone()).unwrap();
+    site.start(3, &ALL);
+    site.wait_for_membership();
+    // Node 1 restarts with the old address of node 3, and needs its vote.
+    site.kill(1);
+    site.kill(2);
+    site.addresses.insert(3, old);
+    site.start(1, &ALL);
+    site.addresses.insert(3, new);
+    site.order("after");
+    site.wait_for_membership();
+}
+
+#[test]
+fn single_node_records_its_new_addresses() {
+    let mut site = Site::without_devices(1, None);
+    site.kill(1);
+    site.addresses.insert(1, reserve_on("127.0.0.2"));
+    site.start(1, &[1]);
+    site.wait_for_membership();
+}
+
+#[test]
+fn address_command_works_with_and_without_majority() {
+    let mut site = Site::without_devices(3, None);
+    site.wait_for_membership();
+    let other_api = Addresses { api: free_address(), ..site.addresses[&2].clone() };
+    for (node, at, why) in
+        [(2, &site.addresses[&3], "this is node 3"), (2, &other_api, "its file"), (9, &other_api, "not a member")]
+    {
+        wait_for(why, || site.set_address(node, at).stderr.contains(why).then_some(()));
+    }
+    for (nodes, host) in [(&ALL[2..], "127.0.0.2"), (&ALL[..], "127.0.0.3")] {
+        site.move_unannounced(nodes, host);
+        for node in nodes {
+            wait_for("the address to be set", || {
+                (site.set_address(*node, &site.addresses[node]).code() == 0).then_some(())
+            });
+        }
+        site.wait_for_membership();
+    }
+    assert!(ALL.iter().any(|node| site.read_log(*node).contains("without a majority")));
+    site.order("after");
+}
