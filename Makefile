@@ -15,7 +15,7 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 .PHONY: help help-all demo test verify fix build docs release deps \
 	long simulate chaos fleet power conform api-test page monitoring mutants \
 	bench bench-schedule bench-system bench-archive \
-	release-build image deb compose-test package-test
+	release-build image deb compose-test kubernetes-test package-test
 
 ## Everyday commands
 demo: build ## Run a kitchen on this machine: DEMO="--orders 5 --kill-leader-every 5 --exit"
@@ -111,6 +111,9 @@ deb: release-build ## Build the Debian package
 
 compose-test: release-build ## Run docker-compose.yml and kill its containers; needs root
 	python3 tests/compose/run.py $(TARGET)/release/brigade $(TARGET)/compose $(PROFILES)
+
+kubernetes-test: build ## Validate the Kubernetes manifests, and run their pods as processes; needs root
+	scripts/kubernetes-test
 
 package-test: deb ## Install, run and remove the Debian package in a separate Debian system; needs root
 	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
