@@ -68,7 +68,7 @@ function head() {
   const state = { NORMAL: "good", OUT_OF_ORDER: "bad" }[k.state] ?? "warn", lost = uncontrolledSince();
   const standing = lost ? h("span.pill.bad", { key: "state" }, "nobody in control") : h("span.pill", { key: "state", class: state }, plain(k.status).replace("(", " ("));
   const owners = zone => (k.holds ?? []).filter(hold => hold.zone === zone).map(hold => ` by ${hold.owner}`).join(" and");
-  return [h("h1", {}, k.kitchen), standing, held && h("span.pill.bad", {}, `held${owners("")}`),
+  return [h("h1", { title: k.kitchen }, k.title ?? k.kitchen), standing, held && h("span.pill.bad", {}, `held${owners("")}`),
     ...k.held_zones.filter(Boolean).map(zone => h("span.pill.bad", {}, `${zone} held${owners(zone)}`)), h("span", {}, summary()), linked(), who(),
     h("nav.row", { "aria-label": "Kitchen" },
       may("/v1/kitchen/hold") && h("button.danger", { onclick: () => aboutKitchen("hold") }, "Hold all"),

@@ -191,7 +191,11 @@ pub fn sources(node: &RaftNode, stop: &CancellationToken) -> Sources {
         wish: transfer_on_request(node),
         node: node.clone(),
         leader: watch::Sender::new(status).subscribe(),
-        cluster: ClusterInfo { kitchen: "test-kitchen".to_owned(), version: "0.0.0".to_owned() },
+        cluster: ClusterInfo {
+            kitchen: "test-kitchen".to_owned(),
+            site: Default::default(),
+            version: "0.0.0".to_owned(),
+        },
         access: access::Options::open(),
         polled: Some(ChangeLimits { margin_ms: 0, accept_configuration: true }),
         more_metrics: Some(std::sync::Arc::new(brigade::telemetry::record())),

@@ -13,6 +13,7 @@ mod embedded_access;
 pub mod environment;
 pub mod error;
 mod signing;
+mod site;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -41,6 +42,7 @@ pub use check::INCARNATION_MAX;
 pub(crate) use check::is_host_and_port;
 pub use embedded_access::EmbeddedAccess;
 pub use error::Error;
+pub use site::SiteConfig;
 
 /// `BRIGADE_*` environment variables that are used by `brigade ctl` and the tests, and are not configuration keys.
 const NON_CONFIG_KEYS: [&str; 10] = [
@@ -130,6 +132,9 @@ pub struct Config {
     /// Maximum baking time while this node is in charge, in milliseconds. API requests can't raise it.
     #[serde(default = "bake_ms_max")]
     pub bake_ms_max: Millis,
+    /// The kitchen's title and business day.
+    #[serde(default, skip_serializing_if = "SiteConfig::is_default")]
+    pub site: SiteConfig,
     /// Menu for a new kitchen. Use the API to change it later.
     #[serde(default)]
     pub menu: MenuConfig,

@@ -67,6 +67,7 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
         leader: status.subscribe(),
         cluster: http::ClusterInfo {
             kitchen: config.kitchen.to_string(),
+            site: config.site.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
         },
         dialer: dialer.clone(),

@@ -80,7 +80,7 @@ pub enum Error {
     /// The directory belongs to another node or cluster.
     #[error(
         "the data directory belongs to node {node} of cluster {cluster:?}: give this replica its own directory, or start it \
-         with the ID and cluster that the directory was created for"
+         with the ID and cluster that the directory was created for. To rename a kitchen, set site.title"
     )]
     Foreign { cluster: String, node: NodeId },
     /// The database is missing.

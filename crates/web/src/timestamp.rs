@@ -4,10 +4,10 @@ use utoipa::ToSchema;
 
 use crate::{Fault, parse_rfc3339};
 
-/// A date or a time in UTC, 1970 or later. 29 February is also accepted, although the pattern does not match it.
+/// A date, or a time with `Z` or an offset, 1970 or later. 29 February is also accepted, although the pattern does not match it.
 #[derive(ToSchema)]
 #[schema(
-    pattern = r"^(19[7-9]\d|[2-9]\d{3})-((0[13578]|1[02])-(0[1-9]|[12]\d|3[01])|(0[469]|11)-(0[1-9]|[12]\d|30)|02-(0[1-9]|1\d|2[0-8]))(T([01]\d|2[0-3]):[0-5]\d:([0-5]\d|60)(\.\d{1,9})?Z)?$",
+    pattern = r"^(19[7-9]\d|[2-9]\d{3})-((0[13578]|1[02])-(0[1-9]|[12]\d|3[01])|(0[469]|11)-(0[1-9]|[12]\d|30)|02-(0[1-9]|1\d|2[0-8]))(T([01]\d|2[0-3]):[0-5]\d:([0-5]\d|60)(\.\d{1,9})?(Z|[+-]([01]\d|2[0-3]):[0-5]\d))?$",
     example = "2026-07-01"
 )]
 #[expect(dead_code, reason = "only used in the OpenAPI description")]
@@ -16,6 +16,10 @@ pub struct Moment(String);
 /// Parses a query parameter into milliseconds since 1970. `name` is the name of the parameter, for the error message.
 pub fn parse_timestamp(name: &str, text: Option<&str>) -> Result<Option<u64>, Fault> {
     let Some(text) = text else { return Ok(None) };
-    let detail = || format!("{name} must be a date (2026-07-28) or a time in UTC (2026-07-28T12:34:56Z)");
+    let detail = || {
+        format!(
+            "{name} must be a date (2026-07-28) or a time (2026-07-28T12:34:56Z, 2026-07-28T06:34:56-06:00). In a URL, write + as %2B"
+        )
+    };
     parse_rfc3339(text).map(Some).ok_or_else(|| Fault::BadQuery(detail()))
 }

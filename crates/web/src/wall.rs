@@ -1,4 +1,4 @@
-//! Converts wall-clock times to and from RFC 3339 text in UTC.
+//! Converts wall-clock times to and from RFC 3339 text.
 
 use std::num::NonZeroU8;
 
@@ -19,12 +19,12 @@ pub fn rfc3339(wall_ms: u64) -> String {
     time.format(&Iso8601::<MILLISECONDS>).expect("every time in UTC before the year 10000 can be formatted")
 }
 
-/// Parses `2026-07-28`, `2026-07-28T12:34:56Z` or `2026-07-28T12:34:56.789Z` into milliseconds since 1970. Returns None for times in other
-/// time zones or before 1970.
+/// Parses `2026-07-28`, `2026-07-28T12:34:56Z` or `2026-07-28T12:34:56.789-06:00` into milliseconds since 1970. Returns None for years
+/// before 1970.
 pub fn parse_rfc3339(text: &str) -> Option<u64> {
     let time = if text.contains('T') { text.to_owned() } else { format!("{text}T00:00:00Z") };
-    let time = OffsetDateTime::parse(&time, &Rfc3339).ok().filter(|_| time.ends_with('Z'))?;
-    u64::try_from(time.unix_timestamp_nanos() / 1_000_000).ok()
+    let time = OffsetDateTime::parse(&time, &Rfc3339).ok().filter(|time| time.year() >= 1970)?;
+    u64::try_from(time.unix_timestamp_nanos().max(0) / 1_000_000).ok()
 }
 
 #[cfg(test)]
@@ -63,7 +63,7 @@ mod tests {
             "2026-07-28T12:34:56.Z",
             "+026-07-28",
         ]);
-        for text in bad.chain(["2026-07-28T12:34:56+02:00", "2026-07-28T12:34:56.é00Z", "99999-01-01", "2026-07-00"]) {
+        for text in bad.chain(["2026-07-28T12:34:56+2", "2026-07-28T12:34:56.é00Z", "99999-01-01", "2026-07-00"]) {
             assert_eq!(parse_rfc3339(text), None, "{text}");
         }
     }

@@ -29,10 +29,10 @@ pub struct Audit {
     /// Show only requests with this outcome.
     #[arg(long, value_enum)]
     outcome: Option<Outcome>,
-    /// Start at this UTC date or time: 2026-07-28 or 2026-07-28T12:34:56Z.
+    /// Start at this business day or time: 2026-07-28 or 2026-07-28T12:34:56-06:00.
     #[arg(long)]
     from: Option<String>,
-    /// End before this UTC date or time.
+    /// End before this business day or time.
     #[arg(long)]
     to: Option<String>,
     /// Number of recent records to show; 0 shows all.

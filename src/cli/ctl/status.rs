@@ -13,6 +13,14 @@ pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     session.print(out, &answer, show)
 }
 
+/// Formats the kitchen's name, together with its title if it has one.
+pub(super) fn describe_name(k: &Value) -> String {
+    match k["title"].is_string() && k["title"] != k["kitchen"] {
+        true => format!("{} ({})", text(k, "/title"), text(k, "/kitchen")),
+        false => text(k, "/kitchen"),
+    }
+}
+
 /// Formats the throughput, for example `31.0 of 64.0 pizzas per hour (48%); bottleneck: ovens, one more adds 25%`.
 fn rate(k: &Value) -> String {
     let figure = |name: &str| k["rate"][name].as_f64().unwrap_or(0.0);
@@ -65,7 +73,7 @@ fn show(k: &Value) -> String {
     let states = k["pizzas"].as_object().into_iter().flatten().map(|(state, count)| format!("{count} {state}"));
     let states = states.collect::<Vec<_>>().join(", ");
     pairs(&[
-        ("kitchen", text(k, "/kitchen")),
+        ("kitchen", describe_name(k)),
         ("status", text(k, "/status")),
         ("capacity", capacity),
         ("in charge", in_charge),
@@ -78,6 +86,7 @@ fn show(k: &Value) -> String {
         ("rate", rate(k)),
         ("backend", backend(k)),
         ("held", holds::describe_zones(k)),
+        ("day starts", format!("{} {}", text(k, "/day_starts_at"), text(k, "/time_zone"))),
         ("draining", text(k, "/draining")),
         ("incidents", format!("{} open", k["open_incidents"])),
     ])

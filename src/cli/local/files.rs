@@ -130,6 +130,7 @@ impl Site {
             },
             backend: self.backend.clone(),
             incarnation: 1,
+            site: Default::default(),
             rules_max: None,
             backup: None,
             raft: RaftConfig::default(),

@@ -120,6 +120,7 @@ impl Site {
             access: AccessConfig::closed(self.admin_token()),
             backend: None,
             incarnation: 1,
+            site: Default::default(),
             rules_max: plan.rules_max,
             backup: None,
             history: Some(self.history()),

@@ -31,10 +31,10 @@ pub struct AuditQuery {
     /// Only requests with this outcome.
     #[param(inline)]
     outcome: Option<AuditOutcome>,
-    /// Only requests made at or after this date or time (UTC).
+    /// Only requests made at or after this time, or this date in UTC.
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Only requests made before this date or time (UTC).
+    /// Only requests made before this time, or this date in UTC.
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
     /// Maximum number of records, 1 to 500; the default is 50.

@@ -147,6 +147,7 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
         Error::Value(format!("log.filter is {filter:?}: {error}. A valid example is \"info,openraft=warn\""))
     }));
     menu(config, faults);
+    faults.extend(config.site.faults().map(Error::Value));
     faults.extend(config.tls.as_ref().and_then(|tls| tls.load().err()));
     faults.extend(config.traces.as_ref().and_then(|traces| traces.fault()).map(Error::Value));
     let listens = config.listen_addresses().ok().map(|(_, api)| api);

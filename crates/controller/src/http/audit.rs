@@ -18,7 +18,7 @@ use super::extract::{Consistency, Query};
 use super::problems::{Kind, Problem};
 use super::views::audit::{AuditPage, AuditView};
 use super::views::words::AuditOutcomeWord;
-use brigade_web::timestamp::{Moment, parse_timestamp};
+use brigade_web::timestamp::Moment;
 
 /// Maximum number of records per page.
 const PAGE_MAX: usize = 500;
@@ -45,11 +45,11 @@ pub struct AuditQuery {
     #[serde(default)]
     #[param(value_type = Option<AuditOutcomeWord>, inline)]
     outcome: Option<AuditOutcome>,
-    /// Return only requests made at or after this date or time (UTC).
+    /// Return only requests made at or after this time. A date stands for the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Return only requests made before this date or time (UTC).
+    /// Return only requests made before this time. A date stands for the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
@@ -104,8 +104,9 @@ impl Wanted {
 )]
 pub async fn list(State(api): State<Api>, Query(query): Query<AuditQuery>) -> Result<Answer<AuditPage>, Problem> {
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
-    let from = parse_timestamp("from", query.from.as_deref())?.unwrap_or(0);
-    let to = parse_timestamp("to", query.to.as_deref())?.unwrap_or(u64::MAX);
+    let site = &api.sources().cluster.site;
+    let from = site.parse_timestamp("from", query.from.as_deref())?.unwrap_or(0);
+    let to = site.parse_timestamp("to", query.to.as_deref())?.unwrap_or(u64::MAX);
     let seen = api.read(query.consistency, |kitchen, _| kitchen.meta().audited).await?;
     api.wait_until_written(seen.index).await?;
     let before = query.cursor.unwrap_or(u64::MAX).min(seen.body + 1);

@@ -39,7 +39,7 @@ pub async fn show(
 }
 
 fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
-    (KitchenView::of(&api.sources().cluster.kitchen, kitchen, now), Backlog::of(kitchen, now))
+    (KitchenView::of(&api.sources().cluster, kitchen, now), Backlog::of(kitchen, now))
 }
 
 /// Fills in `limit` and `rate`. They are computed after the lock on the kitchen is released, because the computation sorts all queued pizzas.

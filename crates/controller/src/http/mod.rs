@@ -61,10 +61,11 @@ use problems::{Kind, Problem};
 
 pub use brigade_web::{Limits, serve, serve_with};
 
-/// Kitchen name and software version, as reported by the API.
+/// Kitchen name, site and software version, as reported by the API.
 #[derive(Clone, Debug)]
 pub struct ClusterInfo {
     pub kitchen: String,
+    pub site: crate::config::SiteConfig,
     pub version: String,
 }
 

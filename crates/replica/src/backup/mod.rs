@@ -64,7 +64,7 @@ pub enum Error {
     Directory { path: PathBuf, why: String },
     /// The backup belongs to another kitchen.
     #[error(
-        "this is a backup of kitchen {found:?}, but the configuration is for {wanted:?}: use a backup of {wanted:?}, or the configuration for {found:?}"
+        "this is a backup of kitchen {found:?}, but the configuration is for {wanted:?}: use a backup of {wanted:?}, or the configuration for {found:?}. To rename a kitchen, set site.title"
     )]
     OtherKitchen {
         /// Name of the kitchen in the backup.

@@ -24,10 +24,10 @@ const PAGE: usize = 500;
 pub enum FoodSafety {
     /// Export the food-safety records as CSV.
     Export {
-        /// Start at this UTC date or time: 2026-07-28 or 2026-07-28T12:34:56Z.
+        /// Start at this business day or time: 2026-07-28 or 2026-07-28T12:34:56-06:00.
         #[arg(long)]
         from: Option<String>,
-        /// End before this UTC date or time.
+        /// End before this business day or time.
         #[arg(long)]
         to: Option<String>,
         /// Output file. [default: standard output]

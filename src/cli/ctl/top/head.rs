@@ -42,7 +42,7 @@ fn standing(screen: &Screen) -> Line<'static> {
     };
     let held = kitchen["held_zones"].as_array().is_some_and(|zones| !zones.is_empty());
     Line::from(vec![
-        Span::styled(format!(" {} ", text(kitchen, "/kitchen")), screen.style(Tone::Head)),
+        Span::styled(format!(" {} ", crate::cli::ctl::status::describe_name(kitchen)), screen.style(Tone::Head)),
         Span::styled(text(kitchen, "/status"), screen.style(tone)),
         Span::styled(if held { "  HELD" } else { "" }, screen.style(Tone::Bad)),
         charge,

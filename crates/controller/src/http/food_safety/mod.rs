@@ -19,7 +19,7 @@ use super::Api;
 use super::answer::INDEX_HEADER;
 use super::extract::{Consistency, Query};
 use super::problems::{Kind, Problem};
-use brigade_web::timestamp::{Moment, parse_timestamp};
+use brigade_web::timestamp::Moment;
 use reader::{Reader, Record};
 
 /// Maximum number of records per page.
@@ -30,11 +30,11 @@ const PAGE_MAX: usize = 500;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct FoodQuery {
-    /// Return only records written at or after this date or time (UTC).
+    /// Return only records written at or after this time. A date stands for the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Return only records written before this date or time (UTC).
+    /// Return only records written before this time. A date stands for the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
@@ -118,7 +118,9 @@ pub async fn list(
     headers: HeaderMap,
     Query(query): Query<FoodQuery>,
 ) -> Result<Response, Problem> {
-    let (from, to) = (parse_timestamp("from", query.from.as_deref())?, parse_timestamp("to", query.to.as_deref())?);
+    let site = &api.sources().cluster.site;
+    let (from, to) =
+        (site.parse_timestamp("from", query.from.as_deref())?, site.parse_timestamp("to", query.to.as_deref())?);
     let chain = api.read(query.consistency, |kitchen, _| kitchen.meta().food.clone()).await?;
     api.wait_until_written(chain.index).await?;
     let reader = Reader::new(&api);

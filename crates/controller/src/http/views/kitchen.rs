@@ -13,12 +13,19 @@ use super::hold::HoldView;
 use super::time::{rfc3339, until};
 use super::word;
 use super::words::{BottleneckWord, KitchenStateWord};
+use crate::http::ClusterInfo;
 
 /// Current status and load of the kitchen.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct KitchenView {
     /// Name of the kitchen.
     pub kitchen: String,
+    /// Display name. Unlike `kitchen`, it can change.
+    pub title: String,
+    /// Time zone of the business day, such as `America/Chicago`.
+    pub time_zone: String,
+    /// Local time at which a business day begins, such as `04:00`.
+    pub day_starts_at: String,
     /// Human-readable status: the state, with the affected stages in parentheses.
     pub status: String,
     /// Machine-readable status keyword.
@@ -187,7 +194,7 @@ impl Backlog {
 
 impl KitchenView {
     /// Builds the view without `limit` and `rate`, which `Backlog` computes.
-    pub fn of(name: &str, kitchen: &Kitchen, now: Millis) -> Self {
+    pub fn of(info: &ClusterInfo, kitchen: &Kitchen, now: Millis) -> Self {
         let (meta, status) = (kitchen.meta(), kitchen.status());
         let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
         let zones = meta.held_zones.iter().cloned().map(HoldTarget::Zone);
@@ -196,7 +203,10 @@ impl KitchenView {
             *pizzas.entry(word(&pizza.state)).or_insert(0) += 1;
         }
         Self {
-            kitchen: name.to_owned(),
+            kitchen: info.kitchen.clone(),
+            title: info.site.title.as_ref().unwrap_or(&info.kitchen).clone(),
+            time_zone: info.site.time_zone.clone(),
+            day_starts_at: info.site.day_starts_at.clone(),
             status: status.text(),
             state: word(&status.state),
             devices_silent: kitchen.are_devices_silent(),

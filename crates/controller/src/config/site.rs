@@ -1,0 +1,75 @@
+//! The kitchen's title and business day. Only the API uses them: stored times are always in UTC.
+
+use jiff::civil::{Date, Time};
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+
+use brigade_kitchen::text::is_control;
+use brigade_web::Fault;
+use brigade_web::timestamp::parse_timestamp;
+
+/// Maximum length of a title, in characters.
+const TITLE_LENGTH_MAX: usize = 100;
+
+/// The `[site]` section.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct SiteConfig {
+    /// Display name. None: the value of `kitchen`.
+    pub title: Option<String>,
+    /// Name of an IANA time zone, such as `America/Chicago`.
+    pub time_zone: String,
+    /// Local time at which a business day begins, as `HH:MM`.
+    pub day_starts_at: String,
+}
+
+impl Default for SiteConfig {
+    fn default() -> Self {
+        Self { title: None, time_zone: "UTC".to_owned(), day_starts_at: "00:00".to_owned() }
+    }
+}
+
+impl SiteConfig {
+    /// Generated files omit a default section, so that earlier releases can read them.
+    pub(super) fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(super) fn faults(&self) -> impl Iterator<Item = String> {
+        let title = self.title.as_deref().filter(|title| !is_title(title));
+        let title = title.map(|_| format!("site.title: use 1 to {TITLE_LENGTH_MAX} printable characters"));
+        [title, self.load_zone().err(), self.parse_day_start().err()].into_iter().flatten()
+    }
+
+    /// Parses the query parameter `name` into milliseconds since 1970. A date stands for the start of that business day.
+    pub fn parse_timestamp(&self, name: &str, text: Option<&str>) -> Result<Option<u64>, Fault> {
+        let wall_ms = parse_timestamp(name, text)?;
+        match text.and_then(|text| Date::strptime("%Y-%m-%d", text).ok()) {
+            Some(date) => self.find_day_start(date).map(Some).map_err(Fault::BadQuery),
+            None => Ok(wall_ms),
+        }
+    }
+
+    fn find_day_start(&self, date: Date) -> Result<u64, String> {
+        // If the clocks skip the start time, the day begins that much later. If they repeat it, the first occurrence counts.
+        let start = self.load_zone()?.to_timestamp(date.to_datetime(self.parse_day_start()?));
+        // Only the last days of the year 9999 are out of range.
+        Ok(start.map_or(u64::MAX, |start| u64::try_from(start.as_millisecond()).unwrap_or(0)))
+    }
+
+    fn load_zone(&self) -> Result<TimeZone, String> {
+        let name = &self.time_zone;
+        TimeZone::get(name)
+            .map_err(|_| format!("site.time_zone {name:?} is unknown: use a name such as \"America/Chicago\""))
+    }
+
+    fn parse_day_start(&self) -> Result<Time, String> {
+        let text = &self.day_starts_at;
+        Time::strptime("%H:%M", text)
+            .map_err(|_| format!("site.day_starts_at is {text:?}: use a time such as \"04:00\""))
+    }
+}
+
+fn is_title(text: &str) -> bool {
+    !text.trim().is_empty() && text.chars().count() <= TITLE_LENGTH_MAX && !text.contains(is_control)
+}
