@@ -21,7 +21,14 @@ export function line() {
   return [h("div.line", {}, stages.filter(([, , , devices]) => devices.length).map(([kind, title, stage, devices]) =>
     h("section.stage", { key: kind, "aria-label": title, class: kind.replace(".", "-") },
       h("h3", {}, title, " ", h("small", {}, up(stage), waiting(kind))),
-      h("div.devices", {}, devices.map(d => device(d, pizzas))))))];
+      h("div.devices", {}, devices.map(d => device(d, pizzas)))))), retired()].filter(Boolean);
+}
+
+/** Lists the retired devices, so that an operator can adopt them again. */
+function retired() {
+  const devices = store.devices.filter(d => d.standing === "RETIRED");
+  return devices.length > 0 && h("p.row", { key: "retired" }, h("span.soft", {}, "Retired:"),
+    devices.map(d => h("button", { key: d.id, onclick: () => aboutDevice(d), "aria-label": `${d.id}, retired: show actions` }, d.id)));
 }
 
 /** Returns all known pizzas by ID: the pizzas in open orders, and those that were read separately. */

@@ -4,8 +4,9 @@
 mod process;
 
 mod names_and_days;
+mod retirement;
 
-use process::{Kitchen, brigade, run};
+use process::{Kitchen, Process, brigade, run, wait_for};
 
 impl Kitchen {
     /// Runs `brigade ctl` and returns its output. Panics if it fails.
@@ -13,6 +14,19 @@ impl Kitchen {
         let ended = run(brigade(&[&["ctl", "--api", &self.api()], words].concat()));
         assert_eq!(ended.code(), 0, "{}", ended.stderr);
         ended.stdout
+    }
+
+    /// Starts a device named `x1`. `keys` are added to its line file.
+    fn start_device(&self, kind: &str, keys: &str) -> Process {
+        let (path, broker) = (self.dir.path().join("x1.toml"), &self.node.broker);
+        let text = format!("kitchen = 'k1'\nbrokers = ['{broker}']\n{keys}\n[[device]]\nid = 'x1'\nkind = '{kind}'");
+        std::fs::write(&path, text).unwrap();
+        Process::start(brigade(&["device", "--line", &path.to_string_lossy()]), &path.with_extension("log"))
+    }
+
+    #[track_caller]
+    fn wait_for_field(&self, path: &str, field: &str, value: &str) {
+        wait_for(&format!("{field} of {path} to be {value}"), || (self.get(path).body[field] == value).then_some(()));
     }
 
     /// Adds top-level keys to the configuration, and restarts the node.

@@ -217,7 +217,7 @@ pub enum Directive {
     Maintain,
     /// Release the device from quarantine. It must then pass a self-test and one trial task.
     Release,
-    /// Remove the device permanently.
+    /// Remove the device, until it is adopted again.
     Retire,
     /// Switch off an oven's heat. Pizzas that are still baking are remade. Since rules version 3.
     HeatOff,

@@ -33,8 +33,10 @@ impl Rules {
     pub const TIMED_UNLOADS: Self = Self(4);
     /// Holds, maintenance and local orders have owners. The audit log has sections, and `.` and `..` are refused as IDs.
     pub const OWNED_HOLDS: Self = Self(4);
+    /// A retired device returns when an operator adopts it, and only then.
+    pub const READOPTION: Self = Self(5);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self::OWNED_HOLDS;
+    pub const NEWEST: Self = Self::READOPTION;
 }
 
 impl Default for Rules {

@@ -18,7 +18,7 @@ pub enum Devices {
         /// Device ID.
         id: String,
     },
-    /// Adopt a device so that it can be assigned work.
+    /// Adopt a new or retired device, so that it gets work.
     Adopt {
         /// Device ID.
         id: String,
@@ -54,7 +54,7 @@ pub enum Devices {
         /// Device ID.
         id: String,
     },
-    /// Retire a device permanently.
+    /// Retire a device, until it is adopted again.
     Retire {
         /// Device ID.
         id: String,

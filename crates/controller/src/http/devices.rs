@@ -101,7 +101,7 @@ macro_rules! directives {
 }
 
 directives! {
-    /// `POST /v1/devices/{id}/adopt`: accepts a new device into the kitchen.
+    /// `POST /v1/devices/{id}/adopt`: accepts a new or retired device into the kitchen.
     adopt = "/v1/devices/{id}/adopt" "adopt_device" Adopt Word;
     /// `POST /v1/devices/{id}/drain`: lets a device finish its current work and assigns it no new work.
     drain = "/v1/devices/{id}/drain" "drain_device" Drain Word;
@@ -121,7 +121,7 @@ directives! {
     ///
     /// The device returns to service after a self-test and a trial task.
     release = "/v1/devices/{id}/release" "release_device" Release Word;
-    /// `POST /v1/devices/{id}/retire`: removes a device from the kitchen permanently.
+    /// `POST /v1/devices/{id}/retire`: removes a device from the kitchen, until it is adopted again.
     retire = "/v1/devices/{id}/retire" "retire_device" Retire OverrideBody HeldByOther;
     /// `POST /v1/devices/{id}/heat-off`: switches off an oven.
     ///

@@ -95,7 +95,7 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
         }
     }
     for (id, pulse) in &memory.pulses {
-        if kitchen.device(id).is_none() && !memory.refused.contains_key(id) {
+        if kitchen.device(id).map_or(!memory.refused.contains_key(id), |known| memory.may_retry_facts(known)) {
             questions.push((id.clone(), pulse.boot, protocol::Op::FactsGet));
         }
     }

@@ -115,7 +115,10 @@ fn with_ages(report: Report, state: &State, pulse: Option<&Pulse>, mono: Millis)
     Report { tasks: report.tasks.into_iter().map(aged).collect(), ..report }
 }
 
-fn read_facts(kitchen: &Kitchen, memory: &Memory, device: &DeviceId, facts: &protocol::Facts) -> Meaning {
+fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: &protocol::Facts) -> Meaning {
+    if kitchen.device(device).is_some_and(|known| memory.may_retry_facts(known)) {
+        memory.refused.remove(device);
+    }
     let facts = to_facts(facts);
     let known = kitchen.device(device).is_some_and(|d| d.facts == facts);
     if known || memory.refused.get(device) == Some(&facts) {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use brigade_kitchen::{Command, DeviceId, Facts, InstructionId, Millis, Report};
+use brigade_kitchen::{Command, Device, DeviceId, Facts, InstructionId, Millis, Report, Standing};
 use brigade_protocol::Heartbeat;
 
 /// Maximum number of devices to track, so that a flood of unknown devices can't exhaust memory.
@@ -106,6 +106,12 @@ impl Memory {
             }
             _ => {}
         }
+    }
+
+    /// Returns true if the device's facts were refused because its kind changed, and it has been retired since then.
+    pub fn may_retry_facts(&self, device: &Device) -> bool {
+        let is_acceptable = |facts: &Facts| facts.kind != device.facts.kind && facts.check().is_ok();
+        device.standing == Standing::Retired && self.refused.get(&device.id).is_some_and(is_acceptable)
     }
 
     /// Forgets instructions that are no longer open.

@@ -118,7 +118,7 @@ pub enum Standing {
     Draining,
     /// Out of service for maintenance.
     Maintenance,
-    /// Permanently removed.
+    /// Removed, until an operator adopts it again.
     Retired,
 }
 

@@ -59,7 +59,7 @@ impl Kitchen {
     ) -> Result<bool, Refusal> {
         match directive {
             Directive::Hold | Directive::Maintain => self.add_hold(target, caller),
-            // A retired device gets a new record, without a hold, when it announces itself again.
+            // A retired device has no hold when it returns.
             Directive::Resume | Directive::Retire => Ok(self.end_holds(target, caller)? == Reply::Done),
             Directive::Adopt | Directive::Drain | Directive::Release | Directive::HeatOff => Ok(false),
         }
@@ -86,6 +86,11 @@ impl Kitchen {
 /// Updates the device record according to the directive.
 fn mark(device: &mut Device, directive: Directive) {
     match directive {
+        Directive::Adopt if device.standing == Standing::Retired => {
+            // Retired devices are not monitored. This one must report again, and then pass a self-test.
+            (device.life, device.recovery) = (Life::Lost, Recovery::Clearing);
+            (device.standing, device.held) = (Standing::Adopted, false);
+        }
         Directive::Adopt => device.standing = Standing::Adopted,
         Directive::Drain => device.standing = Standing::Draining,
         Directive::Maintain => device.standing = Standing::Maintenance,
@@ -107,6 +112,7 @@ fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Refu
     let gone = matches!(device.life, Life::Lost | Life::Stuck);
     let idle = device.lanes.values().all(|l| l.busy.is_empty());
     let hint = match directive {
+        Directive::Adopt if device.standing == Standing::Retired && rules >= Rules::READOPTION => return Ok(()),
         Directive::Adopt if device.standing != Standing::Pending && device.standing != Standing::Adopted => {
             "only a pending device is adopted; use resume"
         }

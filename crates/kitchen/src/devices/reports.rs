@@ -9,7 +9,7 @@ use crate::incident::Question;
 use crate::pizza::{Custody, Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
-use crate::{Kitchen, PizzaId};
+use crate::{Kitchen, PizzaId, Rules};
 
 /// Maximum number of previous boot IDs to keep per device.
 const FORMER_BOOTS_MAX: usize = 8;
@@ -17,8 +17,12 @@ const FORMER_BOOTS_MAX: usize = 8;
 impl Kitchen {
     pub(crate) fn record_facts(&mut self, id: &DeviceId, facts: &Facts) -> Result<Reply, Refusal> {
         facts.check().map_err(|why| Refusal::Invalid { what: format!("device {id} {why}") })?;
+        let stays_retired =
+            self.rules() >= Rules::READOPTION && self.devices.get(id).is_some_and(|d| d.standing == Standing::Retired);
         match self.devices.get(id) {
-            Some(known) if known.facts == *facts && known.standing != Standing::Retired => Ok(Reply::Unchanged),
+            Some(known) if known.facts == *facts && (known.standing != Standing::Retired || stays_retired) => {
+                Ok(Reply::Unchanged)
+            }
             Some(known) if known.facts.kind != facts.kind && known.standing != Standing::Retired => {
                 let (adopted, claimed) = (known.facts.kind, facts.kind);
                 Err(Refusal::KindChanged { device: id.clone(), adopted, claimed })
@@ -35,7 +39,10 @@ impl Kitchen {
             Some(_) | None => {
                 let adopted = self.settings().adopt_at_once;
                 let standing = if adopted { Standing::Adopted } else { Standing::Pending };
+                let standing = if stays_retired { Standing::Retired } else { standing };
                 let mut device = Device::new(id.clone(), facts.clone(), standing);
+                // The machine may still be on hold. In that case, its adoption sends the resume.
+                device.held = stays_retired && self.devices.get(id).is_some_and(|d| d.held);
                 // Robots may still be reaching into the retired device's lanes, so keep those lanes busy.
                 for (lane, state) in self.devices.get(id).map(|d| d.lanes.clone()).unwrap_or_default() {
                     device.lanes.entry(lane).or_default().busy = state.busy;

@@ -65,6 +65,13 @@ impl Kitchen {
 
     fn idle(&self, device: &Device) -> Explanation {
         let now = self.meta.now;
+        if matches!(device.standing, crate::Standing::Pending | crate::Standing::Retired) {
+            return why(
+                "unavailable",
+                format!("it is {} and gets no work until it is adopted", device.state_word()),
+                None,
+            );
+        }
         if self.zone_held(&device.facts.zone) {
             // The empty name stands for the whole kitchen.
             let all = self.zone_held("");

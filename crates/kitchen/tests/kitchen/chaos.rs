@@ -216,6 +216,7 @@ pub fn heal(line: &mut Line) {
         let device = line.device(name);
         let (id, facts, boot) = (device.id.clone(), device.facts.clone(), device.boot);
         line.tenure(Command::RecordFacts { device: id, boot, facts });
+        line.direct(name, Directive::Adopt);
         line.direct(name, Directive::Resume);
     }
     for _ in 0..150 {

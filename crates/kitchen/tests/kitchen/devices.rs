@@ -163,6 +163,24 @@ fn incident_is_raised_if_device_reports_higher_epoch() {
 }
 
 #[test]
+fn retired_device_returns_only_when_adopted() {
+    for firmware in [None, Some("new")] {
+        let mut line = Line::new(1, 1, 1, 0);
+        line.direct("b1", Directive::Hold);
+        line.direct("b1", Directive::Retire);
+        let (device, facts) = (line.known("b1").id.clone(), line.known("b1").facts.clone());
+        let facts = Facts { firmware: firmware.unwrap_or(&facts.firmware).to_owned(), ..facts };
+        line.tenure(Command::RecordFacts { device, boot: 1, facts });
+        line.order("o1", &["plain"]);
+        line.pass(5_000);
+        assert_eq!((line.known("b1").state_word(), line.state()), ("RETIRED", Some(PizzaState::Queued)));
+        assert_eq!(line.direct("b1", Directive::Adopt), Reply::Done);
+        line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
+        line.assert_sound();
+    }
+}
+
+#[test]
 fn robot_on_hold_is_not_considered_stuck() {
     let mut line = Line::new(1, 1, 1, 0);
     line.direct("b1", Directive::Hold);
