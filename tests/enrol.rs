@@ -2,6 +2,8 @@
 //! by the enrolment, and the controller and the devices connect over TLS with their new keys. The broker must refuse clients without a key, and
 //! clients with another device's key.
 
+#[path = "enrol/copies.rs"]
+mod copies;
 #[path = "enrol/format.rs"]
 mod format;
 #[path = "enrol/keys.rs"]

@@ -267,9 +267,8 @@ fn extreme_numbers_do_not_stop_kitchen() {
     robot.send(&kitchen, "k1/extreme/state", state(u64::MAX, u64::MAX));
     robot.send(&kitchen, "k1/extreme/hb", beat(u64::MAX, u64::MAX));
     robot.send(&kitchen, "k1/extreme/facts", facts("robot.before_oven", json!([]), 0));
-    let seen = u64::MAX.to_string();
     wait_for("an incident about the epoch", || {
-        kitchen.get("/v1/incidents").body.to_string().contains(&seen).then_some(())
+        kitchen.get("/v1/incidents").body.to_string().contains("can't instruct extreme").then_some(())
     });
     kitchen.order("t2");
     kitchen.assert_well();

@@ -127,7 +127,8 @@ export const remake = (p, order) => confirm(`Pizza ${p.id} of order ${order.id}`
 
 export function decide(incident, decision) {
   const label = capital(plain(decision));
-  confirm(`Question ${incident.id}`, [{ label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" }], [incident.question]);
+  const danger = decision === "take_over", note = danger && "every device obeys this cluster from now on. If the other cluster is cooking, its pizzas are lost";
+  confirm(`Question ${incident.id}`, [{ label, note, danger, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" }], [incident.question]);
 }
 
 export const transfer = node => confirm(`Put replica ${node} in charge`, [{ label: `Put replica ${node} in charge`, note: "devices finish their tasks; new tasks wait for a moment", path: "/v1/cluster/transfer", body: { to: node } }]);

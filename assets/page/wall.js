@@ -9,7 +9,7 @@ const KINDS = ["robot.before_oven", "oven", "robot.after_oven", "human", "camera
 const TILES_MAX = 20, READY_MAX = 4;
 /** Number of text lines that fit into the orders column on a screen with 1280 x 800 pixels. */
 const LINES = 8;
-const SHORT = { QUARANTINED: "faulty", MAINTENANCE: "service", SUSPECT: "silent" };
+const SHORT = { QUARANTINED: "faulty", MAINTENANCE: "service", SUSPECT: "silent", UNCONTROLLED: "no control" };
 
 export function wall() {
   if (!store.devices) return [h("p.wall-word", {}, "Loading…")];

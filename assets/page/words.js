@@ -20,7 +20,7 @@ export const amount = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many
 
 const TONES = { good: "NORMAL IDLE READY COLLECTED PACKED leader", busy: "BUSY BAKING LOADING UNLOADING PREPPING FINISHING IN_PROGRESS",
   warn: "DEGRADED DRAINING HELD SUSPENDED SUSPECT PENDING MAINTENANCE UNCERTAIN candidate learner RETURNED",
-  bad: "OUT_OF_ORDER LOST STUCK QUARANTINED FAILED DISCARDED stopped" };
+  bad: "OUT_OF_ORDER LOST STUCK UNCONTROLLED QUARANTINED FAILED DISCARDED stopped" };
 const TONE = new Map(Object.entries(TONES).flatMap(([tone, words]) => words.split(" ").map(word => [word, tone])));
 
 /** Returns the colour class of a state: good, busy, warn or bad. Waiting states have none. The page also shows each state in words. */

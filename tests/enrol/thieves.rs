@@ -11,7 +11,7 @@ const DEVICES: [(&str, &str); 3] = [("oven1", "oven"), ("robot1", "robot.before_
 
 impl Site {
     /// Enrols a line of devices, and a camera `evil` that never runs.
-    fn with_line() -> Self {
+    pub fn with_line() -> Self {
         let site = Self::new();
         for (id, kind) in DEVICES.into_iter().chain([("evil", "camera")]) {
             site.enrol_successfully(&[id, "--kind", kind]);
@@ -26,7 +26,7 @@ impl Site {
         site
     }
 
-    fn open_kitchen(&self, kind: BrokerKind) -> (LineHandle, [Process; 2]) {
+    pub fn open_kitchen(&self, kind: BrokerKind) -> (LineHandle, [Process; 2]) {
         let processes = [self.broker(kind), self.start_node()];
         let files = DEVICES.map(|(id, _)| Line::load(Path::new(&self.device_file(id))).unwrap());
         let devices = files.iter().flat_map(|file| file.devices.clone()).collect();
@@ -53,7 +53,7 @@ impl Site {
             .unwrap();
     }
 
-    fn complete_order(&self) {
+    pub fn complete_order(&self) {
         let place = || self.ctl(&["orders", "place", "--recipe", "margherita", "--id", "a"]).code();
         wait_for("the order to be accepted", || (place() == 0).then_some(()));
         wait_for("the order to be READY", || (self.ask(&["orders", "show", "a"])["status"] == "READY").then_some(()));
@@ -120,7 +120,7 @@ impl Site {
         assert!(line.world().record().kept().iter().all(|fact| fact.task.as_deref() != Some("forged")));
     }
 
-    fn wait_for_incident(&self, kind: &str) {
+    pub fn wait_for_incident(&self, kind: &str) {
         wait_for(kind, || self.ask(&["incidents", "list"]).to_string().contains(kind).then_some(()));
     }
 }
@@ -207,7 +207,8 @@ fn stolen_broker_cannot_end_hold_by_replay_after_reboot() {
     assert!(site.send(&thief, "all/cmd", replay));
     // An authentic new epoch shows when the robot has processed the replay.
     let epoch = resume["epoch"].as_u64().unwrap() + 1;
-    let leader = json!({ "v": 1, "epoch": epoch, "node": 1, "st": "DOWN", "brokers": [] });
+    let leader =
+        json!({ "v": 1, "epoch": epoch, "node": 1, "st": "DOWN", "brokers": [], "cluster": resume["cluster"] });
     site.send(&thief, "ctl/leader", site.sign("ctl/leader", &leader));
     let (state, _) = site.overhear(&mut thief, |m| m["cond"] == "IDLE" || m["fence"]["epoch"] == epoch);
     assert_eq!(state["cond"], "HELD");

@@ -3,6 +3,8 @@
 #[path = "../support/process.rs"]
 mod process;
 
+mod clusters;
+mod device_session;
 mod names_and_days;
 mod retirement;
 

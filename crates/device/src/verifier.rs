@@ -5,14 +5,15 @@
 use std::collections::BTreeMap;
 
 use brigade_protocol::signature::{self, PublicKey, Rejection};
-use brigade_protocol::{AllCmd, EPOCH_MAX, Epoch, Leaf, Message, ZoneOp};
+use brigade_protocol::{AllCmd, ClusterId, EPOCH_MAX, Epoch, Leaf, Message, ZoneOp, cluster};
 
 /// Verifies a device's incoming messages, from power-up to power-down.
 #[derive(Debug)]
 pub struct Verifier {
     keys: Vec<PublicKey>,
     /// Epoch and counter of the latest message on each topic. MQTT preserves the order of messages only within a topic.
-    latest: BTreeMap<Leaf, (Epoch, u64)>,
+    /// Clusters that share a key have separate counters.
+    latest: BTreeMap<(Option<ClusterId>, Leaf), (Epoch, u64)>,
 }
 
 impl Verifier {
@@ -28,19 +29,24 @@ impl Verifier {
         // The session refuses unreadable messages and invalid epochs. `ctl/leader` is retained, so it arrives again on each connection.
         let Ok(message) = Message::decode(leaf, payload) else { return Ok(()) };
         match message.epoch().filter(|epoch| (fence..=EPOCH_MAX).contains(epoch) && leaf != Leaf::Leader) {
-            Some(epoch) => self.reject_replay(&message, (epoch, counter)),
+            Some(epoch) => self.reject_replay(cluster::read_sender(payload), &message, (epoch, counter)),
             None => Ok(()),
         }
     }
 
-    fn reject_replay(&mut self, message: &Message, position: (Epoch, u64)) -> Result<(), Rejection> {
-        let precedes = |leaf| self.latest.get(&leaf).is_some_and(|latest| position <= *latest);
+    fn reject_replay(
+        &mut self,
+        sender: Option<ClusterId>,
+        message: &Message,
+        position: (Epoch, u64),
+    ) -> Result<(), Rejection> {
+        let precedes = |leaf| self.latest.get(&(sender, leaf)).is_some_and(|latest| position <= *latest);
         // A device that has rebooted or was offline knows of a hold only from its lease. An old resume must not end that hold.
         let is_resume = matches!(message, Message::AllCmd(AllCmd { op: ZoneOp::Resume, .. }));
         if precedes(message.leaf()) || (is_resume && precedes(Leaf::Lease)) {
             return Err(Rejection::Replayed);
         }
-        self.latest.insert(message.leaf(), position);
+        self.latest.insert((sender, message.leaf()), position);
         Ok(())
     }
 }

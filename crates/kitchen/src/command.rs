@@ -14,6 +14,7 @@ use super::recipe::{Recipe, Settings};
 use super::refusal::Refusal;
 use super::report::Report;
 use super::rules::Rules;
+use super::{ClusterId, Rival};
 
 /// An entry in the Raft log: a command with the proposer's timestamp.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -162,6 +163,14 @@ pub enum Command {
     },
     /// Tenure: records a state report from a device.
     RecordReport { device: DeviceId, report: Report },
+    /// Tenure: gives the cluster its ID, unless it has one. Since rules version 5.
+    IdentifyCluster { id: ClusterId },
+    /// Tenure: records that another cluster with the same kitchen name uses the brokers. Since rules version 5.
+    NoteRival(Rival),
+    /// Tenure: records a state report from a device that obeys another cluster. Since rules version 5.
+    RecordForeignReport { device: DeviceId, report: Report, cluster: ClusterId },
+    /// Tenure: records that a device sends heartbeats, but does not adopt the epoch. Since rules version 5.
+    NoteDeafDevice { device: DeviceId },
     /// Tenure: records a change in the monitor's assessment of a device.
     JudgeDevice {
         device: DeviceId,

@@ -25,6 +25,10 @@ impl Kitchen {
         let needs_epoch = match entry.command {
             Command::RaiseRules { .. }
             | Command::LimitBakes { .. }
+            | Command::IdentifyCluster { .. }
+            | Command::NoteRival(_)
+            | Command::RecordForeignReport { .. }
+            | Command::NoteDeafDevice { .. }
             | Command::RecordFacts { .. }
             | Command::RecordReport { .. }
             | Command::JudgeDevice { .. }
@@ -68,7 +72,7 @@ impl Kitchen {
     }
 
     pub(super) fn take_charge(&mut self, node: NodeId, incarnation: u32, gap_measured: bool) -> Result<Reply, Refusal> {
-        let incarnation = incarnation.max(self.epoch().incarnation());
+        let incarnation = incarnation.max(self.incarnation());
         let epoch = Epoch::new(incarnation, self.meta.index);
         self.meta.in_charge = Some(InCharge { node, epoch, since: self.meta.now });
         if self.meta.born_wall == 0 {
@@ -83,6 +87,7 @@ impl Kitchen {
         if self.rules() >= Rules::TIMED_UNLOADS {
             self.cancel_expired_unloads();
         }
+        self.update_control_incident();
         self.event(Event::InCharge { node, epoch });
         Ok(Reply::InCharge { epoch })
     }

@@ -8,6 +8,7 @@
 //! starts next), `outcome` and `steps` (the effects of a report), `liveness` (lost, stuck and rebooted devices).
 
 pub mod backend;
+pub mod cluster;
 pub mod command;
 pub mod devices;
 pub mod event;
@@ -38,9 +39,11 @@ pub use access::{NewToken, Role, Token, TokenHash};
 pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
 pub use audit::{AuditContext, AuditOutcome, AuditRecord};
-pub use brigade_types::{ids, report, text, vocabulary};
+pub use brigade_types::{ClusterId, ids, report, text, vocabulary};
+pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
+pub use devices::control::Uncontrolled;
 pub use event::Event;
 pub use holds::{Hold, HoldTarget};
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
@@ -154,6 +157,9 @@ pub struct Meta {
     /// `Order::number` of the last order deleted from the archive.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders_let_go_upto: u64,
+    /// Since rules version 5.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub cluster: cluster::Cluster,
 }
 
 /// Returns true for a default value. Serde skips such fields, so that rows keep the same bytes under older rules versions.
@@ -274,7 +280,13 @@ impl Kitchen {
             Command::RaiseRules { to } => Ok(self.raise_rules(*to)),
             Command::LimitBakes { bake_ms_max } => Ok(self.limit_bakes(*bake_ms_max)),
             Command::RecordFacts { device, boot: _, facts } => self.record_facts(device, facts),
-            Command::RecordReport { device, report } => self.record_report(device, report),
+            Command::RecordReport { device, report } => self.record_report(device, report, None),
+            Command::RecordForeignReport { device, report, cluster } => {
+                self.record_report(device, report, Some(*cluster))
+            }
+            Command::NoteDeafDevice { device } => Ok(self.note_deaf_device(device)),
+            Command::IdentifyCluster { id } => Ok(self.identify_cluster(*id)),
+            Command::NoteRival(rival) => Ok(self.note_rival(*rival)),
             Command::JudgeDevice { device, life, named } => self.judge_device(device, *life, named),
             Command::DeadlinesDue => self.handle_deadlines(),
             Command::FollowBackend(answer) => self.follow_backend(answer, archive),

@@ -35,8 +35,10 @@ impl Rules {
     pub const OWNED_HOLDS: Self = Self(4);
     /// A retired device returns when an operator adopts it, and only then.
     pub const READOPTION: Self = Self(5);
+    /// Each cluster has a random ID (`cluster`), and devices that ignore it count as down (`devices::control`).
+    pub const CLUSTER_ID: Self = Self(5);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self::READOPTION;
+    pub const NEWEST: Self = Self::CLUSTER_ID;
 }
 
 impl Default for Rules {
@@ -60,6 +62,11 @@ impl Command {
             Self::LimitBakes { .. } | Self::DirectDevice { directive: Directive::HeatOff, .. } => Rules::SAFE_FOOD,
             Self::AddToken { new, .. } if new.role == Role::Shop => Rules::SAFE_FOOD,
             Self::NoteAuditSent { .. } => Rules::OWNED_HOLDS,
+            Self::IdentifyCluster { .. }
+            | Self::NoteRival(_)
+            | Self::RecordForeignReport { .. }
+            | Self::NoteDeafDevice { .. }
+            | Self::DecideIncident { decision: crate::Decision::TakeOver, .. } => Rules::CLUSTER_ID,
             Self::PlaceOrder(_)
             | Self::CancelOrder { .. }
             | Self::CollectOrder { .. }

@@ -121,7 +121,7 @@ fn state() -> State {
         mode: Mode::Automatic,
         cond: Condition::Execute,
         estop: false,
-        fence: Fence { epoch: epoch() },
+        fence: Fence { epoch: epoch(), cluster: None },
         holds: vec![Hold { lane: 0, pizza: Some(id("17.0.0")) }],
         tasks: vec![
             line("prep", Action::Prep, TaskState::Finished, ""),

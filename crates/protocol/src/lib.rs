@@ -4,6 +4,7 @@
 //! input. Unknown fields are ignored. Unknown `op`s and actions are preserved, so that a device can refuse them. See
 //! docs/devices/protocol.md for the specification, and tests/golden/protocol/ for an example of every message.
 
+pub mod cluster;
 mod cmd;
 mod conn;
 mod error;
@@ -31,8 +32,8 @@ pub use state::{Fault, Fence, Hold, InstructionResult, Level, Reported, State, T
 pub use topic::{Leaf, Topic, controller_filters, device_filters};
 
 pub use brigade_types::{
-    Action, CommandResult, Condition, Content, DeviceId, DeviceKind, Epoch, InstructionId, Lane, Millis, Mode, NodeId,
-    Report, TaskState, Verdict,
+    Action, ClusterId, CommandResult, Condition, Content, DeviceId, DeviceKind, Epoch, InstructionId, Lane, Millis,
+    Mode, NodeId, Report, TaskState, Verdict,
 };
 
 /// Protocol version, sent in every `v` field.

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::cmd::Attempt;
 use super::id::{Act, Id, boot};
 use brigade_types::{
-    AttemptId, CommandResult, Condition, Content, Epoch, InstructionId, Lane, Millis, Mode, PizzaId, Report, TaskId,
-    TaskReport, TaskState,
+    AttemptId, ClusterId, CommandResult, Condition, Content, Epoch, InstructionId, Lane, Millis, Mode, PizzaId, Report,
+    TaskId, TaskReport, TaskState,
 };
 
 /// Maximum length of `code` in a Report, in characters.
@@ -48,6 +48,9 @@ pub struct State {
 pub struct Fence {
     /// Highest epoch that the device has seen; 0 if none.
     pub epoch: Epoch,
+    /// Cluster that the device obeys. None if it has not chosen one, or does not compare cluster IDs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster: Option<ClusterId>,
 }
 
 /// Content of one lane.

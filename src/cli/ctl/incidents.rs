@@ -19,7 +19,7 @@ pub enum Incidents {
     Decide {
         /// Incident ID.
         id: u64,
-        /// Decision: pizza-gone, on-device, lane-clear, good, bad, retry, give-up or resolved.
+        /// Decision: pizza-gone, on-device, lane-clear, good, bad, retry, give-up, take-over or resolved.
         decision: String,
         /// Location of the pizza for an on-device decision, such as robot1/0.
         #[arg(long, value_parser = place, value_name = "DEVICE/LANE")]

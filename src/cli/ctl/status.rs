@@ -76,6 +76,7 @@ fn show(k: &Value) -> String {
         ("kitchen", describe_name(k)),
         ("status", text(k, "/status")),
         ("capacity", capacity),
+        ("cluster ID", text(k, "/cluster_id")),
         ("in charge", in_charge),
         ("orders", format!("{} open", k["open_orders"])),
         (

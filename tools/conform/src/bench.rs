@@ -366,8 +366,10 @@ impl Bench {
         self.publish_as(publication.retained(leaf == Leaf::Leader));
     }
 
-    /// Signs a payload if the bench has a key.
+    /// Adds the ID of the cluster that the device obeys, if any, and signs the payload if the bench has a key.
     pub(super) fn sign_payload(&mut self, topic: &str, payload: Vec<u8>) -> Vec<u8> {
+        let cluster = self.seen.state.as_ref().and_then(|state| state.fence.cluster);
+        let payload = brigade_protocol::cluster::add_sender(&payload, cluster);
         let Some(key) = &self.options.signing_key else { return payload };
         self.counter += 1;
         signature::sign(key, topic, &payload, self.counter)

@@ -10,8 +10,7 @@ use brigade_kitchen::{NodeId, Recipe, Refusal, Rules};
 
 use super::{Config, Error, NodeConfig};
 
-/// Maximum incarnation. It keeps epochs below 2^53, so that every JSON parser reads them exactly.
-pub const INCARNATION_MAX: u32 = 8_191;
+pub use brigade_kitchen::cluster::INCARNATION_MAX;
 
 /// Returns all errors in the configuration, most serious first.
 pub(super) fn faults(config: &Config) -> Vec<Error> {

@@ -88,8 +88,10 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
         let other_boot = pulse.is_some_and(|p| device.boot != Some(p.boot));
         let seen = memory.reports.get(&device.id).filter(|r| pulse.is_none_or(|p| r.boot == p.boot));
         let behind = pulse.is_some_and(|p| seen.is_none_or(|r| r.rev < p.rev));
+        // Repeated requests would only disturb the cluster that the device obeys.
+        let is_foreign = device.is_foreign_to(epoch);
         if let Some(boot) = boot
-            && (unheard || returned || other_boot || behind)
+            && (behind || (!is_foreign && (unheard || returned || other_boot)))
         {
             questions.push((device.id.clone(), boot, protocol::Op::StateGet));
         }

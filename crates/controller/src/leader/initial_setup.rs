@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tracing::warn;
 
-use brigade_kitchen::{Command, Kitchen, Reply, Rules, Settings};
+use brigade_kitchen::{ClusterId, Command, Kitchen, Reply, Rules, Settings};
 
 use super::rules;
 use super::tenure::Shared;
@@ -52,11 +52,14 @@ pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<Settings> {
     deferred
 }
 
-/// Applies the maximum baking time, and any settings that were waiting for the rules version now in use. Called when a
+/// Applies the cluster ID, the maximum baking time, and any settings that were waiting for the rules version now in use. Called when a
 /// tenure begins and each time the rules version is raised.
 pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Option<Settings>) {
     let (rules, present, ceiling) =
         shared.node.with_kitchen(|k| (k.rules(), k.settings().clone(), k.meta().bake_ms_max));
+    if rules >= Rules::CLUSTER_ID {
+        identify_cluster(shared).await;
+    }
     let bake_ms_max = shared.options.bake_ms_max;
     if rules >= Rules::SAFE_FOOD && ceiling != Some(bake_ms_max) {
         propose_setup(shared, Command::LimitBakes { bake_ms_max }).await;
@@ -65,6 +68,15 @@ pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Opti
     // Don't overwrite changes that an operator has made in the meantime.
     if present == settings.under(Rules::FIRST) {
         propose_setup(shared, Command::Configure { settings }).await;
+    }
+}
+
+/// Gives the cluster a random ID, unless it has one.
+async fn identify_cluster(shared: &Shared) {
+    while shared.node.with_kitchen(|k| k.meta().cluster.id.is_none()) {
+        if shared.propose(Command::IdentifyCluster { id: ClusterId(rand::random()) }).await != Some(Reply::Done) {
+            tokio::time::sleep(super::RETRY).await;
+        }
     }
 }
 

@@ -71,16 +71,21 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     let older = recorded.is_some_and(|r| r.boot == report.boot && r.rev > report.rev);
     let same = recorded.is_some_and(|r| kitchen::Report { rev: r.rev, ..report.clone() } == *r);
     let known_alive = kitchen.device(device).is_some_and(|d| d.life == Life::Live && d.boot == Some(report.boot));
-    if older {
+    let foreign = state.fence.cluster.filter(|id| Some(*id) != kitchen.meta().cluster.id);
+    let known_uncontrolled = kitchen.device(device).is_some_and(|d| d.uncontrolled.is_some());
+    if older || (foreign.is_some() && kitchen.rules() < Rules::CLUSTER_ID) {
         return Meaning::Nothing;
     }
-    if same && known_alive {
+    if same && (known_uncontrolled || (known_alive && foreign.is_none())) {
         if let Some(recorded) = memory.reports.get_mut(device) {
             recorded.rev = report.rev;
         }
         return Meaning::Nothing;
     }
     memory.reports.insert(device.clone(), report.clone());
+    if let Some(cluster) = foreign {
+        return Meaning::Record(Command::RecordForeignReport { device: device.clone(), report, cluster });
+    }
     let report = if kitchen.rules() >= Rules::SAFE_FOOD {
         with_ages(report, state, memory.pulses.get(device), mono)
     } else {

@@ -47,7 +47,7 @@ pub fn answer(
     let known = kitchen.device(device)?;
     let in_charge = kitchen.epoch() == epoch;
     let is_withheld = memory.withheld.contains(device);
-    if !in_charge || known.boot != Some(heartbeat.boot) || is_withheld {
+    if !in_charge || known.boot != Some(heartbeat.boot) || is_withheld || known.is_foreign_to(epoch) {
         return None;
     }
     let is_overdue = is_overdue(kitchen, device, now);

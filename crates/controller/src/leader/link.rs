@@ -7,19 +7,22 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
-use brigade_kitchen::Epoch;
+use brigade_kitchen::{Epoch, Kitchen};
 use brigade_mqtt::{Acks, Client, Event, Message, Options as MqttOptions, Publication, Publisher, Qos};
 use brigade_net::clock::boottime_ms;
-use brigade_protocol::{Leader, LeaderState, Payload, Topic, controller_filters, encode};
+use brigade_protocol::{Leader, LeaderState, Payload, Topic, cluster, controller_filters, encode};
+use brigade_replica::RaftNode;
 
 use super::Options;
+use super::backoff::Backoff;
+use super::presence::Presence;
 use super::signing::Signing;
 
 /// A received message, with the broker it came from and a handle for acknowledging it.
@@ -90,6 +93,7 @@ pub struct Links {
     links: Vec<Link>,
     options: Arc<Options>,
     pub(super) signing: Signing,
+    pub(super) presence: Presence,
     /// The leader message of this tenure. It is also published on each new connection.
     announcement: Mutex<Option<Publication>>,
 }
@@ -97,7 +101,13 @@ pub struct Links {
 impl Links {
     fn new(options: Arc<Options>) -> Self {
         let links = options.brokers.iter().map(|url| Link::new(url)).collect();
-        Self { links, signing: Signing::new(options.clone()), options, announcement: Mutex::new(None) }
+        Self {
+            links,
+            signing: Signing::new(options.clone()),
+            presence: Presence::default(),
+            options,
+            announcement: Mutex::new(None),
+        }
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Link> {
@@ -110,14 +120,18 @@ impl Links {
     }
 
     /// Publishes to the broker with the index `link`, or to all brokers if `link` is None or not connected. Returns
-    /// false if the message could not be sent to any broker.
+    /// false if the message could not be sent to any broker, or if this cluster does not claim the devices.
     pub fn publish(&self, link: Option<usize>, publication: &Publication) -> bool {
+        self.presence.is_claiming() && self.send(link, publication)
+    }
+
+    fn send(&self, link: Option<usize>, publication: &Publication) -> bool {
         let preferred = link.and_then(|n| self.links.get(n)).and_then(Link::publisher);
         let publishers = match preferred {
             Some(publisher) => vec![publisher],
             None => self.links.iter().filter_map(Link::publisher).collect(),
         };
-        let publication = self.signing.sign_publication(publication.clone());
+        let publication = self.seal(publication.clone());
         let mut sent = false;
         for publisher in publishers {
             match publisher.publish(publication.clone()) {
@@ -128,14 +142,30 @@ impl Links {
         sent
     }
 
+    /// Adds the cluster ID and the signature.
+    fn seal(&self, publication: Publication) -> Publication {
+        let payload = cluster::add_sender(&publication.payload, self.presence.cluster_id()).into();
+        self.signing.sign_publication(Publication { payload, ..publication })
+    }
+
     /// Publishes a leader message on every broker. The message says whether this node is in charge.
     pub fn announce(&self, epoch: Epoch, st: LeaderState) {
-        let brokers = self.options.brokers.clone();
+        if self.presence.is_claiming() {
+            self.send_announcement(epoch, st, self.options.brokers.clone());
+        }
+    }
+
+    /// Publishes a leader message with epoch 0. It has no effect on devices, but a running leader of any release replaces it.
+    pub(super) fn send_probe(&self) {
+        self.send_announcement(Epoch(0), LeaderState::Down, Vec::new());
+    }
+
+    fn send_announcement(&self, epoch: Epoch, st: LeaderState, brokers: Vec<String>) {
         let leader = Leader { epoch, node: self.options.node, st, brokers };
         let topic = Topic::Leader.name(&self.options.kitchen);
         let publication = Publication::new(topic, encode(&leader), Qos::from(Leader::LEAF.qos())).retained(true);
         *self.announcement.lock() = Some(publication.clone());
-        self.publish(None, &publication);
+        self.send(None, &publication);
     }
 
     fn announcement(&self) -> Option<Publication> {
@@ -143,7 +173,11 @@ impl Links {
     }
 
     fn mqtt_options(&self, link: usize) -> MqttOptions {
-        let client_id = format!("brigade-{}-{}", self.options.kitchen, self.options.node);
+        let mut client_id = format!("brigade-{}-{}", self.options.kitchen, self.options.node);
+        // Keeps a copy of this node from disconnecting it. Brokers with users tie the client ID to the user, so `Backoff` must suffice.
+        if self.options.credentials.is_none() {
+            client_id += &format!("-{:08x}", rand::random::<u32>());
+        }
         let subscriptions = controller_filters(&self.options.kitchen).into_iter();
         MqttOptions {
             credentials: self.options.credentials.clone(),
@@ -171,12 +205,12 @@ pub struct Connections {
 
 impl Connections {
     /// Connects to every broker, and reconnects whenever a connection is lost.
-    pub fn open(options: &Arc<Options>) -> Self {
+    pub fn open(options: &Arc<Options>, node: &RaftNode) -> Self {
         let links = Arc::new(Links::new(options.clone()));
         let (sender, inbox) = mpsc::channel(INBOX);
         let mut tasks = JoinSet::new();
         for number in 0..options.brokers.len() {
-            tasks.spawn(run(links.clone(), number, sender.clone()));
+            tasks.spawn(run(links.clone(), node.clone(), number, sender.clone()));
         }
         Self { links, inbox, _tasks: tasks }
     }
@@ -184,53 +218,54 @@ impl Connections {
 
 /// Keeps one link connected until this future is dropped. Received messages go to `inbox`. The queue is bounded, so
 /// that a slow reader applies backpressure to the broker instead of exhausting memory.
-async fn run(links: Arc<Links>, link: usize, inbox: mpsc::Sender<Inbound>) {
-    let mut pause = Duration::from_millis(20);
+async fn run(links: Arc<Links>, node: RaftNode, link: usize, inbox: mpsc::Sender<Inbound>) {
+    let mut backoff = Backoff::default();
+    let has_priority = || links.presence.is_claiming() || node.with_kitchen(Kitchen::is_established);
     loop {
-        match Client::connect(links.mqtt_options(link)) {
-            Ok(client) => {
-                if serve_connection(&links, link, client, &inbox).await {
-                    pause = Duration::from_millis(20);
-                }
+        let began = Instant::now();
+        let was_accepted = match Client::connect(links.mqtt_options(link)) {
+            Ok(client) => serve_connection(&links, link, client, &inbox).await,
+            Err(error) => {
+                warn!(%error, "Can't connect to broker {}", links.links[link].url);
+                false
             }
-            Err(error) => warn!(%error, "Can't connect to broker {}", links.links[link].url),
-        }
+        };
         links.links[link].set_disconnected();
-        tokio::time::sleep(pause).await;
-        pause = (2 * pause).min(Duration::from_millis(500));
+        backoff.wait(was_accepted.then(|| began.elapsed()), &has_priority).await;
     }
 }
 
-/// Serves one connection until it ends. Returns true if the broker confirmed its subscriptions.
+/// Serves one connection until it ends. Returns true if the broker accepted it.
 async fn serve_connection(links: &Links, number: usize, mut client: Client, inbox: &mpsc::Sender<Inbound>) -> bool {
     let link = &links.links[number];
-    let mut was_subscribed = false;
+    let mut was_accepted = false;
     while let Some(event) = client.events.next().await {
         match event {
-            Event::Connected { .. } => {}
+            Event::Connected { .. } => was_accepted = true,
             Event::Subscribed => {
-                was_subscribed = true;
                 link.set_connected(client.publisher.clone());
                 info!(broker = %link.url, "Connected to broker {}", link.url);
                 if let Some(announcement) = links.announcement() {
-                    let _ = client.publisher.publish(links.signing.sign_publication(announcement));
+                    let _ = client.publisher.publish(links.seal(announcement));
                 }
             }
             Event::Message(message) => {
                 let inbound =
                     Inbound { link: number, message, publisher: client.publisher.clone(), is_acknowledged: false };
-                if links.signing.is_foreign_announcement(&inbound.message) {
+                let is_trusted = !links.signing.is_foreign_announcement(&inbound.message);
+                links.presence.overhear(number, &inbound.message, is_trusted);
+                if !is_trusted {
                     inbound.acknowledge();
                 } else if inbox.send(inbound).await.is_err() {
-                    return was_subscribed;
+                    return was_accepted;
                 }
             }
             Event::Ended(error) => {
-                if was_subscribed {
+                if was_accepted {
                     warn!(broker = %link.url, %error, "Lost the connection to broker {}", link.url);
                 }
             }
         }
     }
-    was_subscribed
+    was_accepted
 }

@@ -7,7 +7,9 @@
 //! `lease::answer`, `monitor::judge`, `intake::read`.
 
 pub mod backend_sync;
+mod backoff;
 pub mod deadlines;
+mod deaf_devices;
 pub mod dispatch;
 pub mod heartbeats;
 mod initial_setup;
@@ -16,6 +18,8 @@ pub mod lease;
 pub mod link;
 pub mod memory;
 pub mod monitor;
+mod presence;
+mod rivals;
 mod room;
 pub mod rules;
 mod serve;
@@ -105,7 +109,7 @@ pub async fn run(
         return run_witness(&node, &mut requests, &stop).await;
     }
     let mut leading = node.watch_status();
-    let mut connections = Connections::open(&options);
+    let mut connections = Connections::open(&options, &node);
     while !stop.is_cancelled() {
         recorder.use_links(connections.links.clone());
         tokio::select! {
@@ -134,7 +138,7 @@ pub async fn run(
         let end = tenure.serve(&stop, &mut requests).await;
         info!(%epoch, "The tenure of node {} ended: {end}", options.node);
         tenure.hand_over(end).await;
-        connections = Connections::open(&options);
+        connections = Connections::open(&options, &node);
     }
 }
 

@@ -115,7 +115,9 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
 
 fn meaning_of(shared: &Shared, inbound: &Inbound) -> Result<Meaning, brigade_protocol::Error> {
     let (kitchen_name, topic) = Topic::parse(inbound.message.topic())?;
-    if kitchen_name != shared.options.kitchen {
+    // Until this cluster claims the devices, a state with its epoch can only refer to another cluster.
+    let is_premature = topic.leaf() == Leaf::State && !shared.links.presence.is_claiming();
+    if kitchen_name != shared.options.kitchen || is_premature {
         return Ok(Meaning::Nothing);
     }
     let kitchen = shared.node.kitchen();

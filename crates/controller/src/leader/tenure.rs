@@ -23,7 +23,8 @@ use super::heartbeats::HeartbeatRecorder;
 use super::lease::QuorumLease;
 use super::link::{Connections, Links};
 use super::memory::Memory;
-use super::{HandOverRequest, Options, Status, backend_sync, deadlines, initial_setup, rules, serve};
+use super::rivals::RivalWatch;
+use super::{HandOverRequest, Options, Status, backend_sync, deadlines, deaf_devices, initial_setup, rules, serve};
 
 /// Reason why a tenure ended.
 #[derive(Debug)]
@@ -42,6 +43,8 @@ pub enum EndOfTenure {
     StorageLow(NodeId),
     /// This node is in maintenance.
     Maintenance,
+    /// This cluster needs a new epoch to claim the devices.
+    Renewed,
     /// One of the tenure's tasks exited because its proposals are no longer being committed.
     Broken,
 }
@@ -56,6 +59,7 @@ impl fmt::Display for EndOfTenure {
             Self::Deaf => "another replica hears from more devices",
             Self::StorageLow(_) => "its disk is nearly full, and another replica's is not",
             Self::Maintenance => "it is in maintenance",
+            Self::Renewed => "it claims the devices again, with a new epoch",
             Self::Broken => "its entries are no longer committed",
         })
     }
@@ -163,19 +167,21 @@ impl Tenure {
         requests: &mut mpsc::Receiver<HandOverRequest>,
     ) -> EndOfTenure {
         let Self { shared, connections } = self;
-        shared.links.announce(shared.epoch, LeaderState::Up);
+        let rivals = RivalWatch::start(shared.clone());
         let mut tasks = JoinSet::new();
         let deferred = initial_setup::set_up_kitchen(shared).await;
         tasks.spawn(serve::dispatch(shared.clone()));
         tasks.spawn(deadlines::run(shared.node.clone(), shared.epoch));
         tasks.spawn(backend_sync::run(shared.clone()));
         tasks.spawn(rules::run(shared.clone(), deferred));
+        tasks.spawn(deaf_devices::run(shared.clone()));
         let mut monitor = tokio::spawn(serve::monitor(shared.clone()));
         let end = tokio::select! {
             () = serve::intake(shared, &mut connections.inbox) => EndOfTenure::Broken,
             () = stop.cancelled() => EndOfTenure::Stopped,
             Some(request) = requests.recv() => EndOfTenure::Requested(request),
             () = wait_until_replaced(shared) => EndOfTenure::Replaced,
+            () = rivals.run() => EndOfTenure::Renewed,
             end = &mut monitor => end.unwrap_or(EndOfTenure::Broken),
             _ = tasks.join_next() => EndOfTenure::Broken,
         };
@@ -201,7 +207,7 @@ impl Tenure {
             EndOfTenure::Requested(request) => (request.to, Some(request.answer)),
             EndOfTenure::Stopped | EndOfTenure::NoBroker | EndOfTenure::Deaf | EndOfTenure::Maintenance => (None, None),
             EndOfTenure::StorageLow(to) => (Some(to), None),
-            EndOfTenure::Replaced | EndOfTenure::Broken => return,
+            EndOfTenure::Replaced | EndOfTenure::Renewed | EndOfTenure::Broken => return,
         };
         let alone = shared.node.options().peers.len() < 2;
         if answer.is_none() && (alone || !shared.node.is_leading()) {

@@ -100,7 +100,7 @@ impl Scene {
             mode: Mode::Automatic,
             cond: protocol::Condition::Idle,
             estop: false,
-            fence: Fence { epoch: self.epoch() },
+            fence: Fence { epoch: self.epoch(), cluster: None },
             holds: Vec::new(),
             tasks: Vec::new(),
             cmds: Vec::new(),

@@ -18,6 +18,10 @@ impl Holding {
         self.by_instruction || self.by_zone || self.by_lease
     }
 
+    pub(super) fn forget_indexes(&mut self) {
+        (self.instruction_idx, self.zone_idx) = (0, 0);
+    }
+
     /// Applies a hold or resume for this device. Returns None if a newer one has already been applied.
     pub(super) fn apply_instruction(&mut self, is_held: bool, idx: u64) -> Option<Option<bool>> {
         if idx <= self.instruction_idx {

@@ -4,6 +4,7 @@
 //! does no I/O, and never panics on a message. `runtime` and the simulation call it. Rule numbers refer to docs/devices/protocol.md; each
 //! file names the rules that it implements.
 
+mod cluster;
 mod holding;
 mod instructions;
 mod memory;
@@ -40,6 +41,7 @@ pub struct Session {
     is_connected: bool,
     /// Rule 2: the highest epoch seen in any message.
     fence: Epoch,
+    cluster: Option<protocol::ClusterId>,
     rev: u64,
     status: Status,
     pulse: Pulse,
@@ -67,6 +69,7 @@ impl Session {
             connection: 0,
             is_connected: false,
             fence: Epoch(0),
+            cluster: None,
             rev: 1,
             status,
             pulse,
@@ -114,8 +117,14 @@ impl Session {
         match Message::decode(leaf, bytes) {
             // Retained messages may be stale, so they are ignored. The leader announcement is an exception: epochs never decrease, so a
             // stale one is harmless.
-            Ok(message) if !is_retained || leaf == Leaf::Leader => self.receive(now, message),
+            Ok(message) if !is_retained || leaf == Leaf::Leader => {
+                self.receive_from(now, protocol::cluster::read_sender(bytes), message)
+            }
             Ok(_) => Vec::new(),
+            Err(_) if self.cluster.is_some() && self.cluster != protocol::cluster::read_sender(bytes) => {
+                self.malformed += 1;
+                Vec::new()
+            }
             Err(_) => {
                 self.malformed += 1;
                 if let Some(id) = protocol::instruction_id_of(bytes).filter(|_| leaf == Leaf::Cmd && !is_retained) {
@@ -126,7 +135,8 @@ impl Session {
         }
     }
 
-    /// Handles a decoded message. Messages that are not meant for devices are ignored.
+    /// Handles a decoded message. Messages that are not meant for devices are ignored. Unlike `receive_bytes`, this method does not check
+    /// which cluster sent the message.
     pub fn receive(&mut self, now: Millis, message: Message) -> Vec<Output> {
         if message.epoch().is_some_and(|epoch| epoch > protocol::EPOCH_MAX) {
             self.malformed += 1;
@@ -195,7 +205,7 @@ impl Session {
             mode: self.status.mode,
             cond: self.condition(),
             estop: self.status.estop,
-            fence: Fence { epoch: self.fence },
+            fence: Fence { epoch: self.fence, cluster: self.cluster },
             holds: self.tasks.named(&self.status.holds),
             tasks: self.tasks.lines(self.up_since),
             cmds: self.memory.results(),

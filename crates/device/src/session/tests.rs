@@ -230,7 +230,7 @@ fn fence_tracks_highest_epoch_from_any_message() {
     let id = InstructionId { index: 1, n: 0 };
     bench.hear(AllCmd { id, epoch: Epoch(300), idx: 1, op: ZoneOp::Resume, zone: None });
     bench.hear(Lease { boot: BOOT, seq: 1, epoch: Epoch(400), l_ms: 1, held: false, open: vec![] });
-    assert_eq!(bench.session.state().fence, Fence { epoch: Epoch(400) });
+    assert_eq!(bench.session.state().fence, Fence { epoch: Epoch(400), cluster: None });
 }
 
 #[test]

@@ -211,6 +211,9 @@ pub struct Device {
     /// True if the device has rebooted and its machine may still be executing earlier instructions. Since rules version 3.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub starts_up: bool,
+    /// Reason why the device counts as lost despite its heartbeats. Since rules version 5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uncontrolled: Option<crate::Uncontrolled>,
 }
 
 impl Device {
@@ -242,6 +245,7 @@ impl Device {
             rest_until: None,
             refusals: 0,
             starts_up: false,
+            uncontrolled: None,
         }
     }
 
@@ -305,6 +309,7 @@ impl Device {
             Standing::Adopted | Standing::Draining => {}
         }
         match self.life {
+            Life::Lost if self.uncontrolled.is_some() => return "UNCONTROLLED",
             Life::Lost => return "LOST",
             Life::Stuck => return "STUCK",
             Life::Suspect => return "SUSPECT",

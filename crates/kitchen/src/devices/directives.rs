@@ -47,6 +47,7 @@ impl Kitchen {
             (true, true) | (false, false) => {}
         }
         self.device_changed(id, &format!("{actor} said so"));
+        self.update_control_incident();
         Ok(Reply::Done)
     }
 

@@ -184,7 +184,7 @@ impl Kitchen {
 
     /// Returns true if a device is alive but has not yet reported to the current node in charge. Its reports to the previous one
     /// may be stale. Since rules version 3.
-    pub(crate) fn has_yet_to_report(&self, id: &DeviceId) -> bool {
+    pub fn has_yet_to_report(&self, id: &DeviceId) -> bool {
         let is_awaited = |d: &Device| d.fence < self.epoch() && matches!(d.life, Life::Live | Life::Suspect);
         self.errs_on_the_safe_side() && self.devices.get(id).is_some_and(is_awaited)
     }

@@ -2,6 +2,7 @@
 
 pub mod ceiling;
 mod clearing;
+pub mod control;
 pub mod device;
 mod directives;
 mod discipline;
@@ -35,6 +36,7 @@ impl Devices {
             let Some(device) = self.rows.get_mut(&id) else { continue };
             device.lanes.values_mut().for_each(|lane| *lane = LaneState::default());
             device.rev = 0;
+            (device.fence, device.uncontrolled) = (crate::Epoch(0), None);
             if matches!(device.recovery, Recovery::SelfTest(_)) {
                 device.recovery = Recovery::Clearing;
             }

@@ -9,7 +9,7 @@ use crate::incident::Question;
 use crate::pizza::{Custody, Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
-use crate::{Kitchen, PizzaId, Rules};
+use crate::{ClusterId, Kitchen, PizzaId, Rules};
 
 /// Maximum number of previous boot IDs to keep per device.
 const FORMER_BOOTS_MAX: usize = 8;
@@ -55,7 +55,13 @@ impl Kitchen {
         }
     }
 
-    pub(crate) fn record_report(&mut self, id: &DeviceId, report: &Report) -> Result<Reply, Refusal> {
+    /// Records a report. `foreign` is set if the device obeys another cluster.
+    pub(crate) fn record_report(
+        &mut self,
+        id: &DeviceId,
+        report: &Report,
+        foreign: Option<ClusterId>,
+    ) -> Result<Reply, Refusal> {
         let Some(device) = self.devices.get(id) else {
             return Err(Refusal::UnknownDevice { device: id.clone() });
         };
@@ -72,6 +78,9 @@ impl Kitchen {
         } else if device.former_boots.contains(&report.boot) {
             report.tasks.iter().for_each(|task| self.accept_late_rejection(task));
             return Ok(self.record_flip(id));
+        }
+        if self.record_control(id, report, foreign) {
+            return Ok(Reply::Done);
         }
         let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
         self.record_condition(id, report);
@@ -182,16 +191,20 @@ impl Kitchen {
         self.feed_pizza(id, input);
     }
 
-    fn check_safety(&mut self, id: &DeviceId, report: &Report) {
-        if report.fence > self.epoch() {
-            let question = Question::ObeysAnotherController { device: id.clone(), seen: report.fence };
-            self.raise_once(question);
-        }
+    pub(super) fn check_emergency_stop(&mut self, id: &DeviceId, report: &Report) {
         if report.estop {
             let zone = self.devices.get(id).map_or(String::new(), |d| d.facts.zone.clone());
             self.meta.held_zones.insert(zone.clone());
             self.raise_once(Question::EmergencyStop { device: id.clone(), zone });
         }
+    }
+
+    fn check_safety(&mut self, id: &DeviceId, report: &Report) {
+        if report.fence > self.epoch() {
+            let question = Question::ObeysAnotherController { device: id.clone(), seen: report.fence };
+            self.raise_once(question);
+        }
+        self.check_emergency_stop(id, report);
         let overdue = report.errors.iter().any(|e| e == "OVERDUE");
         match overdue {
             true if self.errs_on_the_safe_side() => self.discard_reported_overdue(id, &report.overdue),

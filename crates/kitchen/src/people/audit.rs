@@ -196,6 +196,10 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::TakeCharge { .. }
         | Command::RaiseRules { .. }
         | Command::LimitBakes { .. }
+        | Command::IdentifyCluster { .. }
+        | Command::NoteRival(_)
+        | Command::RecordForeignReport { .. }
+        | Command::NoteDeafDevice { .. }
         | Command::RecordFacts { .. }
         | Command::RecordReport { .. }
         | Command::JudgeDevice { .. }
@@ -237,6 +241,7 @@ fn describe_decision(decision: &Decision) -> String {
         Decision::Good => "good".to_owned(),
         Decision::Bad => "bad".to_owned(),
         Decision::Retry => "retry".to_owned(),
+        Decision::TakeOver => "take_over".to_owned(),
         Decision::GiveUp => "give_up".to_owned(),
         Decision::Resolved => "resolved".to_owned(),
     }

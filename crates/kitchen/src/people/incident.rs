@@ -6,6 +6,7 @@ use crate::disputes::Claim;
 use crate::ids::{DeviceId, Epoch, Millis, OrderId, PizzaId};
 use crate::pizza::Place;
 use crate::report::Job;
+use crate::{ClusterId, Rival, Uncontrolled, cluster};
 
 /// The problem that an incident reports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,12 +33,16 @@ pub enum Question {
     /// recorded its boot ID as stale. Stale boot IDs are never accepted again, because a late message with such an ID could
     /// otherwise end attempts that are still running.
     TwinDevices { device: DeviceId },
-    /// The device has seen a higher epoch than this kitchen's.
+    /// The device has seen a higher epoch than this kitchen's. Before rules version 5.
     ObeysAnotherController {
         device: DeviceId,
         /// Epoch reported by the device.
         seen: Epoch,
     },
+    /// Devices send heartbeats, but can't be instructed. Since rules version 5.
+    DevicesUncontrolled { devices: Vec<DeviceId>, cause: Uncontrolled },
+    /// Another cluster with the same kitchen name uses the brokers. Since rules version 5.
+    AnotherCluster { own: Option<ClusterId>, rival: Rival, has_yielded: bool },
     /// An emergency stop was pressed. An operator must confirm that it is safe to resume.
     EmergencyStop {
         /// Device that reported the emergency stop.
@@ -99,6 +104,8 @@ impl Question {
                     "{device} obeys another controller (epoch {seen}). Raise ours: set incarnation = {incarnation} in every node's configuration and restart; then decide: resolved"
                 )
             }
+            Self::DevicesUncontrolled { devices, cause } => cause.describe_incident(devices),
+            Self::AnotherCluster { own, rival, has_yielded } => cluster::describe_rivalry(*own, *rival, *has_yielded),
             Self::EmergencyStop { device, zone } => {
                 format!(
                     "{device} reported an emergency stop; zone {zone:?} is held. Reset it by hand, then decide: resolved"
@@ -152,6 +159,8 @@ pub enum Decision {
     GiveUp,
     /// The requested work is done.
     Resolved,
+    /// This cluster takes the devices from another one. Since rules version 5.
+    TakeOver,
 }
 
 /// A problem that needs human intervention, and its resolution, if any.

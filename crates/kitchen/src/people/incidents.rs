@@ -37,6 +37,12 @@ impl Kitchen {
         }
     }
 
+    pub(crate) fn update_incident(&mut self, id: u64, question: Question) {
+        if let Some(incident) = self.incidents.get_mut(&id) {
+            incident.question = question;
+        }
+    }
+
     /// Asks a person to clear a lane. The lane is not used until it has been cleared.
     pub(crate) fn ask_to_clear(&mut self, place: Place) {
         let incident = self.raise_incident(Question::ClearLane { place: place.clone() }, None);
@@ -73,6 +79,8 @@ impl Kitchen {
             Question::ClearLane { .. }
             | Question::TwinDevices { .. }
             | Question::ObeysAnotherController { .. }
+            | Question::DevicesUncontrolled { .. }
+            | Question::AnotherCluster { .. }
             | Question::EmergencyStop { .. }
             | Question::RemoveFromCounter { .. }
             | Question::SlotDisputed { .. }
@@ -137,11 +145,18 @@ impl Kitchen {
                 Question::ClearLane { .. } | Question::SlotDisputed { .. } | Question::RemoveFromOven { .. },
                 Decision::LaneClear,
             )
+            | (
+                Question::DevicesUncontrolled { cause: crate::Uncontrolled::Foreign { .. }, .. }
+                | Question::AnotherCluster { has_yielded: true, .. },
+                Decision::TakeOver,
+            )
             | (Question::JudgePizza { .. }, Decision::Good | Decision::Bad)
             | (Question::ItemFails { .. }, Decision::Retry | Decision::GiveUp)
             | (
                 Question::TwinDevices { .. }
                 | Question::ObeysAnotherController { .. }
+                | Question::DevicesUncontrolled { .. }
+                | Question::AnotherCluster { .. }
                 | Question::RemoveFromCounter { .. },
                 Decision::Resolved,
             ) => {}
@@ -170,6 +185,8 @@ impl Kitchen {
             (Question::ItemFails { order, .. }, Decision::GiveUp) => self.fail_order(&order.clone()),
             (Question::TwinDevices { device }, Decision::Resolved) => self.end_quarantine(device),
             (Question::EmergencyStop { zone, .. }, Decision::Resolved) => self.release_unowned_zone(zone),
+            (Question::AnotherCluster { rival, .. }, _) => self.follow_control_decision(decision, Some(*rival)),
+            (Question::DevicesUncontrolled { .. }, _) => self.follow_control_decision(decision, None),
             // The other decisions that `check_decision` accepts need no further action.
             _ => {}
         }

@@ -65,6 +65,9 @@ impl Kitchen {
 
     fn idle(&self, device: &Device) -> Explanation {
         let now = self.meta.now;
+        if let Some(cause) = device.uncontrolled {
+            return why("unavailable", cause.describe(), None);
+        }
         if matches!(device.standing, crate::Standing::Pending | crate::Standing::Retired) {
             return why(
                 "unavailable",

@@ -22,6 +22,8 @@ impl Kitchen {
         let node = self.meta.in_charge.map_or(0, |c| c.node);
         self.meta.in_charge = Some(InCharge { node, epoch: Epoch::new(incarnation, index), since: self.meta.now });
         self.meta.index = index;
+        // The original cluster may still be running, so this one needs its own ID.
+        self.meta.cluster = Default::default();
         self.meta.discards = self.meta.discards.saturating_add(DISCARDS_AHEAD);
         self.forget_work();
         let mut orders: Vec<Order> = self.orders.values().cloned().collect();

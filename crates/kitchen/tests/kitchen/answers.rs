@@ -47,7 +47,10 @@ impl Line {
                 self.tick();
                 Decision::Resolved
             }
-            Question::TwinDevices { .. } | Question::ObeysAnotherController { .. } => Decision::Resolved,
+            Question::TwinDevices { .. }
+            | Question::ObeysAnotherController { .. }
+            | Question::DevicesUncontrolled { .. }
+            | Question::AnotherCluster { .. } => Decision::Resolved,
         }
     }
 

@@ -158,7 +158,7 @@ fn incident_is_raised_if_device_reports_higher_epoch() {
     let mut line = Line::new(1, 1, 1, 0);
     line.device("b1").fence = brigade_kitchen::Epoch::new(9, 1);
     line.pass(2_000);
-    assert!(line.questions().iter().any(|i| i.question.text().contains("incarnation = 10")));
+    assert!(line.questions().iter().any(|i| i.question.text().contains("can't instruct b1")));
     line.assert_sound();
 }
 

@@ -8,6 +8,7 @@ mod answers;
 mod audit;
 mod backend;
 mod chaos;
+mod clusters;
 mod devices;
 mod drive;
 mod food_safety;

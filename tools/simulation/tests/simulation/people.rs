@@ -149,7 +149,10 @@ impl Simulation {
                 self.seen.count(if all_reset { "emergency stops confirmed" } else { "emergency stops not yet reset" });
                 Decision::Resolved
             }
-            Question::ObeysAnotherController { .. } | Question::RemoveFromCounter { .. } => Decision::Resolved,
+            Question::ObeysAnotherController { .. }
+            | Question::DevicesUncontrolled { .. }
+            | Question::AnotherCluster { .. }
+            | Question::RemoveFromCounter { .. } => Decision::Resolved,
         }
     }
 

@@ -29,7 +29,7 @@ pub struct DeviceView {
     /// Whether the device belongs to the kitchen. PENDING devices are waiting for an operator to adopt them.
     #[schema(value_type = StandingWord)]
     pub standing: String,
-    /// Connection state. SUSPECT devices have missed heartbeats, LOST ones no longer send any, and STUCK ones respond but make no progress.
+    /// Connection state. SUSPECT devices have missed heartbeats, LOST ones no longer send any or are UNCONTROLLED, and STUCK ones respond but make no progress.
     #[schema(value_type = LifeWord)]
     pub life: String,
     /// Whether the device is on hold, either individually or as part of its zone.

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_kitchen::incident::{Incident, Question};
-use brigade_kitchen::{Decision, DeviceId, Escalation, Lane, Millis, Place};
+use brigade_kitchen::{Decision, DeviceId, Escalation, Lane, Millis, Place, Uncontrolled};
 use brigade_protocol::Id;
 
 use super::time::{rfc3339, until};
@@ -32,6 +32,10 @@ pub struct IncidentView {
     /// ID of the affected device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
+    /// IDs of the devices that can't be instructed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub devices: Vec<String>,
     /// Affected lane of the device.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u8>)]
@@ -72,6 +76,7 @@ impl IncidentView {
             pizza: None,
             order: None,
             device: None,
+            devices: Vec::new(),
             lane: None,
             raised_at: rfc3339(incident.raised_wall),
             raised_ago_ms: until(now, incident.raised_at),
@@ -105,6 +110,10 @@ impl IncidentView {
             Question::TwinDevices { device }
             | Question::ObeysAnotherController { device, .. }
             | Question::EmergencyStop { device, .. } => self.device = Some(device.to_string()),
+            Question::DevicesUncontrolled { devices, .. } => {
+                self.devices = devices.iter().map(ToString::to_string).collect()
+            }
+            Question::AnotherCluster { .. } => {}
         }
     }
 }
@@ -117,6 +126,12 @@ fn kind(question: &Question) -> (&'static str, &'static [&'static str]) {
         Question::ItemFails { .. } => ("item_fails", &["retry", "give_up"]),
         Question::TwinDevices { .. } => ("twin_devices", &["resolved"]),
         Question::ObeysAnotherController { .. } => ("obeys_another_controller", &["resolved"]),
+        Question::DevicesUncontrolled { cause: Uncontrolled::Foreign { .. }, .. } => {
+            ("obeys_another_controller", &["resolved", "take_over"])
+        }
+        Question::DevicesUncontrolled { cause: Uncontrolled::Deaf, .. } => ("ignores_instructions", &["resolved"]),
+        Question::AnotherCluster { has_yielded: true, .. } => ("another_cluster", &["resolved", "take_over"]),
+        Question::AnotherCluster { has_yielded: false, .. } => ("another_cluster", &["resolved"]),
         Question::EmergencyStop { .. } => ("emergency_stop", &["resolved"]),
         Question::RemoveFromCounter { .. } => ("remove_from_counter", &["resolved"]),
         Question::SlotDisputed { .. } => ("slot_disputed", &["lane_clear"]),
@@ -162,6 +177,8 @@ pub enum DecisionWord {
     GiveUp,
     /// The requested action has been taken.
     Resolved,
+    /// This cluster takes the devices from another one, which then stops cooking.
+    TakeOver,
 }
 
 /// A lane of a device.
@@ -192,6 +209,7 @@ impl DecisionBody {
             (DecisionWord::Retry, None) => Some(Decision::Retry),
             (DecisionWord::GiveUp, None) => Some(Decision::GiveUp),
             (DecisionWord::Resolved, None) => Some(Decision::Resolved),
+            (DecisionWord::TakeOver, None) => Some(Decision::TakeOver),
         }
     }
 }

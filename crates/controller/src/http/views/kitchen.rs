@@ -26,6 +26,8 @@ pub struct KitchenView {
     pub time_zone: String,
     /// Local time at which a business day begins, such as `04:00`.
     pub day_starts_at: String,
+    /// Random ID that distinguishes this cluster from others with the same kitchen name. Null before rules version 5.
+    pub cluster_id: Option<String>,
     /// Human-readable status: the state, with the affected stages in parentheses.
     pub status: String,
     /// Machine-readable status keyword.
@@ -207,6 +209,7 @@ impl KitchenView {
             title: info.site.title.as_ref().unwrap_or(&info.kitchen).clone(),
             time_zone: info.site.time_zone.clone(),
             day_starts_at: info.site.day_starts_at.clone(),
+            cluster_id: meta.cluster.id.map(String::from),
             status: status.text(),
             state: word(&status.state),
             devices_silent: kitchen.are_devices_silent(),

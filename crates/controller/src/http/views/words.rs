@@ -62,7 +62,7 @@ words! {
     /// Kind of device.
     DeviceKindWord: "robot.before_oven" "oven" "robot.after_oven" "camera" "human";
     /// Overall state of a device.
-    DeviceStateWord: "IDLE" "BUSY" "HELD" "SUSPENDED" "SUSPECT" "LOST" "STUCK" "QUARANTINED" "DRAINING" "MAINTENANCE" "PENDING" "RETIRED";
+    DeviceStateWord: "IDLE" "BUSY" "HELD" "SUSPENDED" "SUSPECT" "LOST" "STUCK" "UNCONTROLLED" "QUARANTINED" "DRAINING" "MAINTENANCE" "PENDING" "RETIRED";
     /// Whether a device belongs to the kitchen and may get work.
     StandingWord: "PENDING" "ADOPTED" "DRAINING" "MAINTENANCE" "RETIRED";
     /// Whether a device responds and makes progress.
@@ -80,7 +80,7 @@ words! {
     /// Limiting factor of the kitchen's production.
     BottleneckWord: "prep" "ovens" "finish" "the longest pizza";
     /// Kind of incident.
-    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven";
+    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven";
     /// Capacity reserved in case a robot fails: none (off), enough to take all pizzas out of the ovens (shelf), or also enough to pack them (strict).
     NMinusOneWord: "off" "shelf" "strict";
     /// Role of a replica in the Raft cluster.

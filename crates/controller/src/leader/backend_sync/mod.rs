@@ -77,7 +77,15 @@ pub(super) async fn run(shared: Arc<Shared>) {
         return std::future::pending().await;
     };
     let client = BackendClient::new(&options, shared.options.kitchen.as_str());
-    tokio::join!(pull(&shared, &client, options.wait_ms), push(&shared, &client));
+    // A copy of the configuration contains the backend token too. That cluster must not receive the kitchen's orders.
+    loop {
+        shared.links.presence.wait_for_claiming(true).await;
+        tokio::select! {
+            () = pull(&shared, &client, options.wait_ms) => {}
+            () = push(&shared, &client) => {}
+            () = shared.links.presence.wait_for_claiming(false) => {}
+        }
+    }
 }
 
 /// Long-polls the backend for orders, waiting up to `wait_ms` milliseconds per request.

@@ -120,6 +120,8 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         Question::ClearLane { .. }
         | Question::TwinDevices { .. }
         | Question::ObeysAnotherController { .. }
+        | Question::DevicesUncontrolled { .. }
+        | Question::AnotherCluster { .. }
         | Question::EmergencyStop { .. } => false,
     }
 }
@@ -239,6 +241,8 @@ fn incident(incident: &Incident) -> String {
         Question::ClearLane { .. } => "clear-lane",
         Question::TwinDevices { .. } => "twin-devices",
         Question::ObeysAnotherController { .. } => "obeys-another-controller",
+        Question::DevicesUncontrolled { .. } => "devices-uncontrolled",
+        Question::AnotherCluster { .. } => "another-cluster",
         Question::EmergencyStop { .. } => "emergency-stop",
         Question::SlotDisputed { .. } => "slot-disputed",
         Question::RemoveFromOven { .. } => "remove-from-oven",

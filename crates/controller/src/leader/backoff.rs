@@ -1,0 +1,44 @@
+//! Delays reconnects to a broker. Used by `link`.
+//!
+//! Two nodes with the same client ID disconnect each other. The node whose cluster has the devices has priority: it returns at once,
+//! while the other one stays away for longer each time.
+
+use std::time::{Duration, Instant};
+
+use tokio::time::sleep;
+
+const PAUSE_MIN: Duration = Duration::from_millis(20);
+const PAUSE_MAX: Duration = Duration::from_millis(500);
+
+/// Maximum pause of a node without priority, whose connections are accepted and then closed.
+const ABSENCE_MAX: Duration = Duration::from_secs(300);
+
+/// A connection that lasts this long was not displaced by a node with priority.
+const STABLE: Duration = Duration::from_secs(2);
+
+#[derive(Default)]
+pub(super) struct Backoff {
+    pause: Duration,
+    absence: Duration,
+}
+
+impl Backoff {
+    /// Waits until the next attempt. `lasted` is the duration of the last connection, or None if the broker did not accept it.
+    pub(super) async fn wait(&mut self, lasted: Option<Duration>, has_priority: impl Fn() -> bool) {
+        match lasted {
+            Some(lasted) if lasted >= STABLE => *self = Self::default(),
+            Some(_) => self.stay_away(has_priority).await,
+            None => {}
+        }
+        self.pause = (2 * self.pause).clamp(PAUSE_MIN, PAUSE_MAX);
+        sleep(self.pause).await;
+    }
+
+    async fn stay_away(&mut self, has_priority: impl Fn() -> bool) {
+        self.absence = (4 * self.absence).clamp(PAUSE_MAX, ABSENCE_MAX);
+        let began = Instant::now();
+        while !has_priority() && began.elapsed() < self.absence {
+            sleep(PAUSE_MAX / 5).await;
+        }
+    }
+}

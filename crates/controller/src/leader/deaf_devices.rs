@@ -1,0 +1,40 @@
+//! Detects devices that send heartbeats but never adopt the tenure's epoch, for example because they trust another key.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use brigade_kitchen::{Command, DeviceId, Millis, Rules};
+use brigade_net::clock::boottime_ms;
+
+use super::tenure::Shared;
+
+const TICK: Duration = Duration::from_secs(1);
+
+/// Period of heartbeats after which such a device counts as deaf. It lets the device try more than one broker.
+const DEAF_MS: Millis = 10_000;
+
+/// Runs for the whole tenure.
+pub(super) async fn run(shared: Arc<Shared>) {
+    let mut awaited_since: BTreeMap<DeviceId, Millis> = BTreeMap::new();
+    loop {
+        tokio::time::sleep(TICK).await;
+        let awaited = find_awaited(&shared);
+        awaited_since.retain(|device, _| awaited.contains_key(device));
+        for (device, heard_ms) in awaited {
+            if heard_ms >= *awaited_since.entry(device.clone()).or_insert_with(boottime_ms) + DEAF_MS {
+                shared.propose(Command::NoteDeafDevice { device }).await;
+            }
+        }
+    }
+}
+
+/// Returns the devices that this node is asking for their state, with the time of their last heartbeat.
+fn find_awaited(shared: &Shared) -> BTreeMap<DeviceId, Millis> {
+    let is_asking =
+        shared.links.presence.is_claiming() && shared.links.subscribed_at().is_some() && shared.quorum.holds();
+    let kitchen = shared.node.kitchen();
+    let is_awaited = |id: &DeviceId| is_asking && kitchen.rules() >= Rules::CLUSTER_ID && kitchen.has_yet_to_report(id);
+    let memory = shared.memory();
+    memory.pulses.iter().filter(|(id, _)| is_awaited(id)).map(|(id, pulse)| (id.clone(), pulse.heard_ms)).collect()
+}

@@ -1,0 +1,71 @@
+//! State that `link` shares with `rivals`: whether this cluster claims the devices, and the leader messages that have arrived.
+
+use std::collections::VecDeque;
+use std::sync::OnceLock;
+
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use brigade_mqtt::Message;
+use brigade_protocol::{ClusterId, Leader, cluster, decode};
+
+/// Maximum number of leader messages to keep, because a follower never reads them.
+const ANNOUNCEMENTS_MAX: usize = 64;
+
+#[derive(Default)]
+pub(super) struct Presence {
+    cluster_id: OnceLock<ClusterId>,
+    is_claiming: watch::Sender<bool>,
+    announcements: Mutex<VecDeque<Announcement>>,
+}
+
+/// A received leader message.
+pub(super) struct Announcement {
+    /// Index of the broker, in configuration order.
+    pub link: usize,
+    pub leader: Leader,
+    pub sender: Option<ClusterId>,
+    pub is_retained: bool,
+    /// True if it is signed as this node would sign it.
+    pub is_trusted: bool,
+}
+
+impl Presence {
+    pub(super) fn cluster_id(&self) -> Option<ClusterId> {
+        self.cluster_id.get().copied()
+    }
+
+    /// Returns true if the ID was not known before.
+    pub(super) fn learn_cluster_id(&self, id: Option<ClusterId>) -> bool {
+        id.is_some_and(|id| self.cluster_id.set(id).is_ok())
+    }
+
+    pub(super) fn is_claiming(&self) -> bool {
+        *self.is_claiming.borrow()
+    }
+
+    pub(super) fn set_claiming(&self, is_claiming: bool) {
+        self.is_claiming.send_replace(is_claiming);
+    }
+
+    pub(super) async fn wait_for_claiming(&self, wanted: bool) {
+        // The channel can't close, because `self` owns the sender.
+        let _ = self.is_claiming.subscribe().wait_for(|is_claiming| *is_claiming == wanted).await;
+    }
+
+    /// Keeps the message if it is a leader message.
+    pub(super) fn overhear(&self, link: usize, message: &Message, is_trusted: bool) {
+        let is_announcement = message.topic().ends_with("/ctl/leader");
+        let Some(Ok(leader)) = is_announcement.then(|| decode(message.payload())) else { return };
+        let (sender, is_retained) = (cluster::read_sender(message.payload()), message.is_retained());
+        let mut announcements = self.announcements.lock();
+        if announcements.len() == ANNOUNCEMENTS_MAX {
+            announcements.pop_front();
+        }
+        announcements.push_back(Announcement { link, leader, sender, is_retained, is_trusted });
+    }
+
+    pub(super) fn take_announcements(&self) -> VecDeque<Announcement> {
+        std::mem::take(&mut self.announcements.lock())
+    }
+}

@@ -1,0 +1,208 @@
+//! Detects other clusters with the same kitchen name. `brigade_kitchen::cluster` decides which one keeps the devices.
+//!
+//! A cluster that has no devices yet listens before it claims any. It publishes a probe, which a running leader answers. This protects
+//! devices that don't compare cluster IDs, and devices that have just rebooted. An established cluster never waits.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::sleep;
+use tracing::warn;
+
+use brigade_kitchen::cluster::Cluster;
+use brigade_kitchen::{Command, Epoch, Kitchen, Millis, Reply, Rival};
+use brigade_net::clock::boottime_ms;
+use brigade_protocol::LeaderState;
+
+use super::presence::Announcement;
+use super::tenure::Shared;
+
+/// Interval of the checks while a new cluster listens.
+const LISTENING_TICK: Duration = Duration::from_millis(10);
+/// Interval of all later checks. It limits how often two clusters answer each other.
+const TICK: Duration = Duration::from_millis(500);
+/// Interval of the probes after this cluster has yielded, because the other cluster may miss one.
+const REMINDER_MS: Millis = 5_000;
+/// Time in which a running leader answers a probe, even during a failover.
+const ANSWER_MS: Millis = 3_000;
+/// How long a new cluster waits for a broker that it can't reach, if it can reach another.
+const UNREACHABLE_MS: Millis = 2_000;
+/// Like `UNREACHABLE_MS`, for a broker that another cluster has used. That cluster may have taken this node's client ID.
+const DISPLACED_MS: Millis = 60_000;
+
+/// Watches the leader messages during one tenure.
+pub(super) struct RivalWatch {
+    shared: Arc<Shared>,
+    /// Brokers on which another cluster has published. It may no longer exist.
+    used: BTreeSet<usize>,
+    /// Brokers that have delivered another cluster's claim in this tenure.
+    contested: BTreeSet<usize>,
+    /// Brokers that have returned this cluster's probe, and therefore also any retained message.
+    echoed: BTreeSet<usize>,
+}
+
+impl RivalWatch {
+    /// Claims the devices if this cluster is established, and sends a probe otherwise.
+    pub(super) fn start(shared: Arc<Shared>) -> Self {
+        let mut watch = Self { shared, used: BTreeSet::new(), contested: BTreeSet::new(), echoed: BTreeSet::new() };
+        let presence = &watch.shared.links.presence;
+        presence.learn_cluster_id(watch.read_cluster().id);
+        presence.set_claiming(watch.shared.node.with_kitchen(Kitchen::is_established));
+        presence.take_announcements().iter().for_each(|heard| watch.note_broker_use(heard));
+        watch.announce();
+        watch
+    }
+
+    /// Returns when the cluster needs a new tenure.
+    pub(super) async fn run(mut self) {
+        if !self.is_claiming() && !self.read_cluster().has_yielded {
+            match self.listen().await {
+                Some(rival) => self.yield_to(rival).await,
+                None => self.set_claiming(true),
+            }
+        }
+        let mut probed_at = 0;
+        while !self.has_operator_decided() {
+            if !self.is_claiming() && boottime_ms() >= probed_at + REMINDER_MS {
+                probed_at = boottime_ms();
+                self.announce();
+            }
+            self.learn_cluster_id();
+            if self.answer_rivals().await {
+                return;
+            }
+            if self.is_claiming() && self.read_cluster().has_yielded {
+                warn!("This cluster has yielded its devices to another. See `brigade ctl incidents list`");
+                self.set_claiming(false);
+            }
+            sleep(TICK).await;
+        }
+    }
+
+    /// Returns the cluster that claims the devices, or None if they are free. Signatures don't matter here: a copy may have another key.
+    async fn listen(&mut self) -> Option<Rival> {
+        loop {
+            self.learn_cluster_id();
+            for heard in self.shared.links.presence.take_announcements() {
+                self.note_broker_use(&heard);
+                if let Some(rival) = self.find_rival(&heard).filter(|rival| rival.claim.is_some()) {
+                    return Some(rival);
+                }
+            }
+            if self.are_brokers_quiet(boottime_ms()) {
+                return None;
+            }
+            sleep(LISTENING_TICK).await;
+        }
+    }
+
+    fn are_brokers_quiet(&self, now: Millis) -> bool {
+        let Shared { links, since_ms, .. } = &*self.shared;
+        let Some(latest) = links.subscribed_at().map(|at| at.max(*since_ms)) else { return false };
+        links.iter().enumerate().all(|(n, link)| match (link.subscribed_at(), self.used.contains(&n)) {
+            (Some(_), false) if self.echoed.contains(&n) => true,
+            (Some(at), _) => now >= at.max(*since_ms) + ANSWER_MS,
+            (None, false) => now >= latest + UNREACHABLE_MS,
+            (None, true) => now >= since_ms + DISPLACED_MS,
+        })
+    }
+
+    /// Records the rival. Under older rules versions, that is impossible, and this cluster stays silent for the whole tenure.
+    async fn yield_to(&self, rival: Rival) {
+        warn!(
+            "Another cluster ({rival}) runs kitchen {}, so this one instructs no devices",
+            self.shared.options.kitchen
+        );
+        while self.read_cluster().id.is_none() || self.shared.propose(Command::NoteRival(rival)).await.is_none() {
+            sleep(TICK).await;
+        }
+    }
+
+    /// Records rivals and replaces their retained messages. Returns true if a new rival has the same epoch as this tenure, because
+    /// devices that don't compare cluster IDs would obey both.
+    async fn answer_rivals(&mut self) -> bool {
+        let mut foreign = self.shared.links.presence.take_announcements();
+        foreign.retain(|heard| self.is_foreign(heard));
+        if !foreign.is_empty() && self.shared.quorum.holds() {
+            self.shared.links.announce(self.shared.epoch, LeaderState::Up);
+        }
+        for heard in foreign.iter().filter(|heard| heard.is_trusted) {
+            let Some(rival) = self.find_rival(heard) else { continue };
+            if self.shared.node.with_kitchen(|k| k.is_rival_news(rival))
+                && self.shared.propose(Command::NoteRival(rival)).await == Some(Reply::Done)
+            {
+                warn!("Another cluster ({rival}) uses this kitchen's name. See `brigade ctl incidents list`");
+                return heard.leader.epoch == self.shared.epoch && !self.read_cluster().has_yielded;
+            }
+        }
+        false
+    }
+
+    /// Returns the sender of a message, if it is another cluster that is running.
+    fn find_rival(&mut self, heard: &Announcement) -> Option<Rival> {
+        if !self.is_foreign(heard) {
+            return None;
+        }
+        let claim = (heard.leader.st == LeaderState::Up).then(|| heard.leader.epoch.incarnation());
+        let is_running = match claim {
+            // This node replaces the retained message on each connection, so only the first one can be old.
+            Some(_) => !self.contested.insert(heard.link) || !heard.is_retained,
+            None => heard.leader.epoch == Epoch(0),
+        };
+        is_running.then_some(Rival { id: heard.sender, node: heard.leader.node, claim })
+    }
+
+    fn is_foreign(&self, heard: &Announcement) -> bool {
+        let (Shared { epoch, options, .. }, leader) = (&*self.shared, &heard.leader);
+        match heard.sender {
+            Some(_) => heard.sender != self.read_cluster().id,
+            // A message without an ID may be one that this cluster sent before it had an ID.
+            None if self.is_claiming() => {
+                leader.epoch > *epoch || (leader.epoch == *epoch && leader.node != options.node)
+            }
+            None => leader.epoch > Epoch(0),
+        }
+    }
+
+    fn note_broker_use(&mut self, heard: &Announcement) {
+        // A retained probe has replaced an unknown message.
+        let is_probe = heard.leader.epoch == Epoch(0);
+        if self.is_foreign(heard) || (is_probe && heard.is_retained) {
+            self.used.insert(heard.link);
+        } else if is_probe {
+            self.echoed.insert(heard.link);
+        } else {
+            self.used.remove(&heard.link);
+        }
+    }
+
+    fn has_operator_decided(&self) -> bool {
+        let is_taking_over = self.shared.node.with_kitchen(Kitchen::incarnation) > self.shared.epoch.incarnation();
+        is_taking_over || !(self.is_claiming() || self.read_cluster().has_yielded)
+    }
+
+    fn learn_cluster_id(&self) {
+        if self.shared.links.presence.learn_cluster_id(self.read_cluster().id) {
+            self.announce();
+        }
+    }
+
+    fn set_claiming(&self, is_claiming: bool) {
+        self.shared.links.presence.set_claiming(is_claiming);
+        self.announce();
+    }
+
+    fn announce(&self) {
+        let Shared { links, epoch, .. } = &*self.shared;
+        if self.is_claiming() { links.announce(*epoch, LeaderState::Up) } else { links.send_probe() }
+    }
+
+    fn is_claiming(&self) -> bool {
+        self.shared.links.presence.is_claiming()
+    }
+
+    fn read_cluster(&self) -> Cluster {
+        self.shared.node.with_kitchen(|kitchen| kitchen.meta().cluster)
+    }
+}

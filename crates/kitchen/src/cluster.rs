@@ -1,0 +1,129 @@
+//! Decides which of two clusters with the same kitchen name keeps the devices. Since rules version 5.
+//!
+//! The devices decide: a cluster yields to a rival only if it has no devices, or if most of them obey another cluster. A message from a
+//! rival, real or forged, is therefore never enough to stop a working kitchen. Only an operator can overrule the devices.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{ClusterId, Decision, Epoch, Kitchen, Life, NodeId, Question, Reply};
+
+/// Maximum incarnation. It keeps epochs below 2^53, so that every JSON parser reads them exactly.
+pub const INCARNATION_MAX: u32 = 8_191;
+
+/// Maximum increase of the incarnation in one takeover, so that a device with a false epoch can't use up all incarnations.
+const INCARNATION_STEP_MAX: u32 = 64;
+
+/// This cluster's identity, and its claim to the devices.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cluster {
+    pub id: Option<ClusterId>,
+    /// True while this cluster must stay away from the devices and the main backend.
+    pub has_yielded: bool,
+    /// Incarnation with which an operator has told this cluster to take over the devices.
+    pub takeover: Option<u32>,
+}
+
+/// Another cluster with the same kitchen name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rival {
+    /// None if it uses an older rules version.
+    pub id: Option<ClusterId>,
+    pub node: NodeId,
+    /// Incarnation with which it claims the devices. None if it is only listening.
+    pub claim: Option<u32>,
+}
+
+impl fmt::Display for Rival {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}, node {}", describe_id(self.id), self.node)
+    }
+}
+
+fn describe_id(id: Option<ClusterId>) -> String {
+    id.map_or("no ID".to_owned(), |id| format!("ID {id}"))
+}
+
+/// Returns the text of `Question::AnotherCluster`.
+pub(crate) fn describe_rivalry(own: Option<ClusterId>, rival: Rival, has_yielded: bool) -> String {
+    let advice = if has_yielded {
+        "This one instructs no devices. If it is a copy, stop it. Otherwise, stop the other one, then decide: take_over (resolved only checks again)"
+    } else {
+        "This one keeps cooking. If the other one is a copy, stop it, then decide: resolved. Otherwise, stop this one"
+    };
+    let own = describe_id(own);
+    format!(
+        "Which cluster is meant to run this kitchen: this one ({own}), or the other one on its brokers ({rival})? {advice}"
+    )
+}
+
+impl Kitchen {
+    /// Returns the current incarnation, or the next one if a takeover is about to begin.
+    pub fn incarnation(&self) -> u32 {
+        self.epoch().incarnation().max(self.meta.cluster.takeover.unwrap_or(0))
+    }
+
+    /// Returns true if a device has obeyed this cluster, or an operator has ordered a takeover.
+    pub fn is_established(&self) -> bool {
+        let Cluster { has_yielded, takeover, .. } = self.meta.cluster;
+        !has_yielded && (takeover.is_some() || self.devices.values().any(|d| d.fence > Epoch(0)))
+    }
+
+    /// Returns true if `Command::NoteRival` would change the state.
+    pub fn is_rival_news(&self, rival: Rival) -> bool {
+        self.must_yield_to(rival) || self.find_rival().is_none_or(|(_, known)| known.claim < rival.claim)
+    }
+
+    fn must_yield_to(&self, rival: Rival) -> bool {
+        let Cluster { has_yielded, takeover, .. } = self.meta.cluster;
+        let obeying = self.devices.values().filter(|d| d.life != Life::Lost && d.fence == self.epoch()).count();
+        let is_outvoted = !self.is_established() || self.foreign_incarnations().count() > obeying;
+        !has_yielded && rival.claim.is_some() && rival.claim >= takeover && is_outvoted
+    }
+
+    /// Returns the ID of the open incident about a rival, and that rival.
+    fn find_rival(&self) -> Option<(u64, Rival)> {
+        self.incidents.open().find_map(|incident| match incident.question {
+            Question::AnotherCluster { rival, .. } => Some((incident.id, rival)),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn identify_cluster(&mut self, id: ClusterId) -> Reply {
+        if self.meta.cluster.id.is_some() {
+            return Reply::Unchanged;
+        }
+        self.meta.cluster.id = Some(id);
+        self.merge_old_control_incidents();
+        Reply::Done
+    }
+
+    pub(crate) fn note_rival(&mut self, rival: Rival) -> Reply {
+        if !self.is_rival_news(rival) {
+            return Reply::Unchanged;
+        }
+        if self.must_yield_to(rival) {
+            (self.meta.cluster.has_yielded, self.meta.cluster.takeover) = (true, None);
+            self.give_up_devices();
+        }
+        if let Some((incident, _)) = self.find_rival() {
+            self.close_incident(incident, "a newer incident replaces it", "", "");
+        }
+        let Cluster { id: own, has_yielded, .. } = self.meta.cluster;
+        self.raise_incident(Question::AnotherCluster { own, rival, has_yielded }, None);
+        Reply::Done
+    }
+
+    /// Applies a decision about a rival or about uncontrolled devices. If the cause persists, a new incident follows.
+    pub(crate) fn follow_control_decision(&mut self, decision: &Decision, rival: Option<Rival>) {
+        if *decision == Decision::TakeOver {
+            let own = self.incarnation();
+            let highest = self.foreign_incarnations().chain(rival.and_then(|rival| rival.claim)).fold(own, u32::max);
+            let next = highest.saturating_add(1).min(own + INCARNATION_STEP_MAX).min(INCARNATION_MAX);
+            self.meta.cluster.takeover = Some(next);
+        }
+        self.meta.cluster.has_yielded = false;
+        self.forget_uncontrolled();
+    }
+}

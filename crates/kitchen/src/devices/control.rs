@@ -1,0 +1,169 @@
+//! Handles devices that send heartbeats, but ignore this cluster. They count as lost, and share one incident. Since rules version 5.
+//!
+//! The tasks in their reports must never be merged, because another cluster uses the same IDs for other pizzas.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{ClusterId, Device, DeviceId, Epoch, Kitchen, Life, Question, Reply, Report, Rules, Standing};
+
+/// Maximum number of devices that the incident's text names.
+const NAMED_MAX: usize = 12;
+
+/// Reason why a device can't be instructed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Uncontrolled {
+    /// It obeys another cluster, or a higher epoch.
+    Foreign { cluster: Option<ClusterId>, incarnation: u32 },
+    /// It does not receive or does not trust this cluster's messages.
+    Deaf,
+}
+
+impl Uncontrolled {
+    pub(crate) fn describe(self) -> String {
+        match self {
+            Self::Foreign { cluster: Some(id), .. } => format!("another cluster (ID {id}) is in control"),
+            Self::Foreign { cluster: None, .. } => "another controller is in control".to_owned(),
+            Self::Deaf => "instructions don't arrive, or are not trusted".to_owned(),
+        }
+    }
+
+    /// Returns the text of `Question::DevicesUncontrolled`.
+    pub(crate) fn describe_incident(self, devices: &[DeviceId]) -> String {
+        let names = devices.iter().take(NAMED_MAX).map(DeviceId::as_str).collect::<Vec<_>>().join(", ");
+        let more = if devices.len() > NAMED_MAX { " and others" } else { "" };
+        let fact = format!("This cluster can't instruct {names}{more}: {}", self.describe());
+        match self {
+            Self::Foreign { .. } => format!(
+                "Which cluster is meant to run this kitchen? {fact}. If this one is a copy, stop it. Otherwise, stop the other one, then decide: take_over (resolved only checks again)"
+            ),
+            Self::Deaf => {
+                format!("{fact}. Check controller_keys and the brokers' access rules. This incident then closes itself")
+            }
+        }
+    }
+}
+
+impl Device {
+    /// Returns true if the device obeys another cluster, and would ignore instructions with this epoch.
+    pub fn is_foreign_to(&self, epoch: Epoch) -> bool {
+        matches!(self.uncontrolled, Some(Uncontrolled::Foreign { incarnation, .. }) if incarnation >= epoch.incarnation())
+    }
+}
+
+impl Kitchen {
+    /// Records whether a report shows that its device obeys. `cluster` is set if the report names another cluster. Returns true if the
+    /// device is uncontrolled, in which case only its emergency stop counts.
+    pub(super) fn record_control(&mut self, id: &DeviceId, report: &Report, cluster: Option<ClusterId>) -> bool {
+        if self.rules() < Rules::CLUSTER_ID {
+            return false;
+        }
+        let cause = if cluster.is_some() || report.fence > self.epoch() || self.meta.cluster.has_yielded {
+            Some(Uncontrolled::Foreign { cluster, incarnation: report.fence.incarnation() })
+        } else {
+            let known = self.devices.get(id).and_then(|d| d.uncontrolled);
+            known.filter(|cause| *cause == Uncontrolled::Deaf && report.fence < self.epoch())
+        };
+        self.set_uncontrolled(id, cause);
+        let Some(device) = cause.and_then(|_| self.devices.get_mut(id)) else { return false };
+        device.estop = report.estop;
+        if device.boot == Some(report.boot) {
+            device.rev = report.rev;
+        }
+        self.check_emergency_stop(id, report);
+        true
+    }
+
+    pub(crate) fn note_deaf_device(&mut self, id: &DeviceId) -> Reply {
+        if !self.has_yet_to_report(id) {
+            return Reply::Unchanged;
+        }
+        self.set_uncontrolled(id, Some(Uncontrolled::Deaf));
+        Reply::Done
+    }
+
+    fn set_uncontrolled(&mut self, id: &DeviceId, cause: Option<Uncontrolled>) {
+        if self.devices.get(id).is_none_or(|d| d.uncontrolled == cause) {
+            return;
+        }
+        self.devices.get_mut(id).expect("it was looked up above").uncontrolled = cause;
+        if let Some(cause) = cause {
+            self.give_up_device(id, &cause.describe());
+        }
+        self.update_control_incident();
+    }
+
+    /// Treats a device as lost, without counting a failure against it.
+    fn give_up_device(&mut self, id: &DeviceId, why: &str) {
+        let Some(device) = self.devices.get_mut(id) else { return };
+        if std::mem::replace(&mut device.life, Life::Lost) != Life::Lost {
+            self.doubt_attempts(id, None);
+            self.remake_held_pizzas(id);
+        }
+        self.device_changed(id, why);
+    }
+
+    pub(crate) fn give_up_devices(&mut self) {
+        for id in self.find_devices(|_| true) {
+            self.devices.get_mut(&id).expect("it was just listed").fence = Epoch(0);
+            self.give_up_device(&id, "this cluster has yielded to another");
+        }
+        self.update_control_incident();
+    }
+
+    /// Leaves uncontrolled devices merely lost, so that the node in charge asks them again.
+    pub(crate) fn forget_uncontrolled(&mut self) {
+        for id in self.find_devices(|d| d.uncontrolled.is_some()) {
+            self.devices.get_mut(&id).expect("it was just listed").uncontrolled = None;
+        }
+        self.update_control_incident();
+    }
+
+    fn find_devices(&self, is_wanted: impl Fn(&Device) -> bool) -> Vec<DeviceId> {
+        self.devices.values().filter(|d| is_wanted(d)).map(|d| d.id.clone()).collect()
+    }
+
+    /// Returns why a device needs an operator. A device that obeys a lower incarnation switches to this cluster by itself.
+    fn find_lasting_cause(&self, device: &Device) -> Option<Uncontrolled> {
+        device.uncontrolled.filter(|_| device.standing != Standing::Retired).filter(|cause| match cause {
+            Uncontrolled::Foreign { incarnation, .. } => *incarnation >= self.incarnation(),
+            Uncontrolled::Deaf => true,
+        })
+    }
+
+    /// Returns the incarnation of each device that stays with another cluster.
+    pub(crate) fn foreign_incarnations(&self) -> impl Iterator<Item = u32> {
+        self.devices.values().filter_map(|device| match self.find_lasting_cause(device)? {
+            Uncontrolled::Foreign { incarnation, .. } => Some(incarnation),
+            Uncontrolled::Deaf => None,
+        })
+    }
+
+    /// Raises, updates or closes the incident. If the causes differ, it shows one at a time.
+    pub(crate) fn update_control_incident(&mut self) {
+        let cause = self.devices.values().find_map(|d| self.find_lasting_cause(d));
+        let question = cause.filter(|_| !self.meta.cluster.has_yielded).map(|cause| {
+            let devices = self.find_devices(|d| self.find_lasting_cause(d) == Some(cause));
+            Question::DevicesUncontrolled { devices, cause }
+        });
+        let open = self.incidents.open().find(|i| matches!(i.question, Question::DevicesUncontrolled { .. }));
+        match (open.map(|incident| incident.id), question) {
+            (Some(incident), Some(question)) => self.update_incident(incident, question),
+            (Some(incident), None) => self.close_incident(incident, "it no longer applies to any device", "", ""),
+            (None, Some(question)) => self.raise_once(question),
+            (None, None) => {}
+        }
+    }
+
+    /// Replaces the incidents that earlier rules versions raised for each device.
+    pub(crate) fn merge_old_control_incidents(&mut self) {
+        let old = self.incidents.open().filter(|i| matches!(i.question, Question::ObeysAnotherController { .. }));
+        for incident in old.map(|incident| incident.id).collect::<Vec<_>>() {
+            self.close_incident(incident, "one incident now covers all such devices", "", "");
+        }
+        for id in self.find_devices(|d| d.fence > self.epoch()) {
+            let incarnation = self.devices.get(&id).map_or(0, |d| d.fence.incarnation());
+            self.set_uncontrolled(&id, Some(Uncontrolled::Foreign { cluster: None, incarnation }));
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Tests two clusters with one kitchen name, and devices that ignore their cluster. `enrol/copies.rs` adds keys and broker users.
+
+use brigade::mqtt::{Client, Options, Publication, Qos};
+use brigade::protocol::signature::SigningKey;
+use serde_json::{Value, json};
+
+use crate::process::{Kitchen, wait_for};
+
+impl Kitchen {
+    fn open_copy(&self) -> Self {
+        Self::open_at(Some(self.node.broker.clone()))
+    }
+
+    fn read_id(&self) -> String {
+        wait_for("the cluster ID", || self.get("/v1/kitchen").body["cluster_id"].as_str().map(str::to_owned))
+    }
+
+    fn list_incidents(&self) -> Vec<Value> {
+        self.get("/v1/incidents?open=true").body["items"].as_array().cloned().unwrap_or_default()
+    }
+
+    #[track_caller]
+    fn wait_for_incident(&self, text: &str) -> Value {
+        wait_for(text, || self.list_incidents().into_iter().find(|incident| incident.to_string().contains(text)))
+    }
+
+    fn decide(&self, incident: &Value, decision: &str) {
+        self.ctl(&["incidents", "decide", &incident["id"].to_string(), decision, "--reason", "test"]);
+    }
+
+    fn cook(&self, order: &str) {
+        self.order(order);
+        self.wait_until_ready(order);
+    }
+
+    fn assert_silent(&self) {
+        let tenure = &self.get("/v1/cluster").body["tenure"];
+        assert_eq!((&tenure["instructions_published"], &tenure["leases_answered"]), (&json!(0), &json!(0)));
+        assert_eq!(self.get("/v1/kitchen").body["state"], "OUT_OF_ORDER");
+    }
+
+    fn wipe(&mut self) {
+        self.process.kill();
+        std::fs::remove_dir_all(&self.node.data_dir).unwrap();
+    }
+
+    /// Publishes a retained claim to a kitchen's devices, in the name of a cluster that does not exist.
+    fn forge_claim(&self, kitchen: &str, epoch: u64) {
+        let claim =
+            json!({ "v": 1, "epoch": epoch, "node": 9, "st": "UP", "brokers": [], "cluster": "00000000000000ff" });
+        let claim = Publication::new(format!("brigade/v1/{kitchen}/ctl/leader"), claim.to_string(), Qos::AtLeastOnce);
+        self.block_on(async {
+            let client = Client::connect(Options::new(&self.node.broker, "forger")).unwrap();
+            client.publisher.publish_acknowledged(claim.retained(true)).await.unwrap();
+        });
+    }
+}
+
+#[test]
+fn copy_stays_silent_until_operator_takes_over() {
+    let mut production = Kitchen::open().with_devices();
+    let mut copy = production.open_copy();
+    copy.order("test");
+    production.wait_for_incident(&copy.read_id());
+    let incident = copy.wait_for_incident(&production.read_id());
+    assert!(incident["question"].as_str().unwrap().starts_with("Which cluster is meant to run"));
+    copy.assert_silent();
+    copy.restart_with("incarnation = 5");
+    copy.decide(&incident, "resolved");
+    let incident = copy.wait_for_incident("instructs no devices");
+    production.cook("dinner");
+    production.assert_well();
+    copy.assert_silent();
+
+    copy.decide(&incident, "take-over");
+    copy.wait_until_ready("test");
+    production.wait_for_incident("instructs no devices");
+    production.wait_for_field("/v1/kitchen", "state", "OUT_OF_ORDER");
+}
+
+#[test]
+fn copy_never_contacts_backend() {
+    let backend = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    backend.set_nonblocking(true).unwrap();
+    let production = Kitchen::open();
+    let copy = Kitchen::open_with(|node| {
+        (node.broker, node.embedded_broker) = (production.node.broker.clone(), None);
+        node.more = format!(
+            "backend = {{ urls = ['http://{}'], token = '{}' }}",
+            backend.local_addr().unwrap(),
+            "a".repeat(32)
+        );
+    });
+    let incident = copy.wait_for_incident("instructs no devices");
+    assert!(backend.accept().is_err());
+    copy.decide(&incident, "take-over");
+    wait_for("a request to the backend", || backend.accept().ok());
+}
+
+/// Without a cluster ID, the devices compare only epochs, as older firmware does.
+#[test]
+fn cluster_without_id_keeps_devices_and_receives_id_on_upgrade() {
+    let mut production = Kitchen::open_with(|node| node.more.insert_str(0, "rules_max = 4\n")).with_devices();
+    let copy = production.open_copy();
+    copy.wait_for_incident("no ID, node 1");
+    production.node.more = production.node.more.replace("rules_max = 4", "");
+    production.restart_with("");
+    production.wait_for_incident(&copy.read_id());
+    production.cook("dinner");
+    assert_ne!(production.read_id(), copy.read_id());
+    copy.assert_silent();
+}
+
+#[test]
+fn restored_backup_leaves_devices_to_running_original() {
+    let production = Kitchen::open().with_devices();
+    let mut copy = Kitchen::open();
+    copy.wipe();
+    (copy.node.broker, copy.node.embedded_broker) = (production.node.broker.clone(), None);
+    let [backup, config] =
+        [copy.dir.path().join("backup"), copy.node.write("node.toml")].map(|path| path.display().to_string());
+    production.ctl(&["backup", "--out", &backup]);
+    copy.ctl(&["restore", &backup, "--config", &config]);
+    copy.restart();
+    copy.wait_for_incident("instructs no devices");
+    production.cook("dinner");
+    copy.assert_silent();
+}
+
+#[test]
+fn copy_with_devices_of_its_own_yields_on_original_broker() {
+    let production = Kitchen::open().with_devices();
+    let mut copy = Kitchen::open().with_devices();
+    (copy.node.broker, copy.node.embedded_broker) = (production.node.broker.clone(), None);
+    copy.restart_with("");
+    copy.wait_for_incident("instructs no devices");
+    production.wait_for_incident("keeps cooking");
+    production.cook("dinner");
+}
+
+#[test]
+fn forged_claim_does_not_stop_production() {
+    let production = Kitchen::open().with_devices();
+    production.cook("lunch");
+    let read_epoch = || production.get("/v1/kitchen").body["in_charge"]["epoch"].as_u64().unwrap();
+    let epoch = read_epoch();
+    production.forge_claim("k1", epoch);
+    production.wait_for_incident("00000000000000ff, node 9");
+    wait_for("an epoch that differs from the rival's", || (read_epoch() > epoch).then_some(()));
+    production.forge_claim("k1", 9 << 40);
+    production.cook("dinner");
+    assert_eq!(production.list_incidents().len(), 1);
+}
+
+#[test]
+fn retained_claim_of_former_installation_is_ignored() {
+    let host = Kitchen::open_with(|node| node.kitchen = "other".to_owned());
+    host.forge_claim("k1", 9 << 40);
+    assert!(host.open_copy().with_devices().list_incidents().is_empty());
+}
+
+#[test]
+fn reinstalled_cluster_is_out_of_order_with_one_incident_until_devices_obey() {
+    let mut kitchen = Kitchen::open().with_devices();
+    for is_cured_by_decision in [false, true] {
+        kitchen.cook("before");
+        kitchen.wipe();
+        kitchen.restart();
+        let is_uncontrolled = |device: &&Value| device["state"] == "UNCONTROLLED";
+        wait_for("all devices", || (kitchen.devices().iter().filter(is_uncontrolled).count() == 11).then_some(()));
+        assert_eq!(kitchen.get("/v1/kitchen").body["status"], "OUT_OF_ORDER(prep, bake, finish)");
+        let [incident] = &kitchen.list_incidents()[..] else { panic!("{:?}", kitchen.list_incidents()) };
+        if is_cured_by_decision {
+            kitchen.decide(incident, "take-over")
+        } else {
+            kitchen.restart_with("incarnation = 2")
+        }
+        kitchen.wait_for_field("/v1/kitchen", "state", "NORMAL");
+        assert!(kitchen.list_incidents().is_empty());
+    }
+}
+
+#[test]
+fn device_that_trusts_another_key_counts_as_down() {
+    let kitchen = Kitchen::open();
+    let key = "01".repeat(32).parse::<SigningKey>().unwrap().public_key();
+    let oven = kitchen.start_device("oven", &format!("controller_keys = ['{key}']"));
+    assert_eq!(kitchen.wait_for_incident("ignores_instructions")["devices"], json!(["x1"]));
+    assert_eq!(kitchen.get("/v1/kitchen").body["capacity"]["bake"], json!({ "up": 0, "of": 1 }));
+    drop(oven);
+    let _oven = kitchen.start_device("oven", "");
+    kitchen.wait_for_field("/v1/devices/x1", "state", "IDLE");
+    assert!(kitchen.list_incidents().is_empty());
+}
