@@ -67,6 +67,19 @@ fn external_libraries_are_used_only_by_listed_packages() {
     }
 }
 
+/// Only `replica` and `backend` may use databases, so firmware that avoids these crates builds without one.
+#[test]
+fn device_library_depends_on_no_database() {
+    let allowed = ["device", "mqtt", "net", "protocol", "types"];
+    for name in allowed {
+        let text = fs::read_to_string(root().join(format!("crates/{name}/Cargo.toml"))).expect("the crate exists");
+        let manifest: toml::Table = text.parse().expect("the manifest is valid");
+        let dependencies = manifest["dependencies"].as_table().expect("the crate has dependencies");
+        let mut own = dependencies.keys().filter_map(|key| key.strip_prefix("brigade-"));
+        assert_eq!(own.find(|other| !allowed.contains(other)), None, "dependency of {name}");
+    }
+}
+
 /// An HTTP client created without the dialer could trust the wrong certificates, or panic because no cryptography provider is installed.
 #[test]
 fn only_dialer_creates_http_clients() {

@@ -1,5 +1,8 @@
 //! Tests simulated devices with a scripted controller. Most tests run with both the embedded broker and a real mosquitto.
 
+#[path = "../crates/device/examples/oven.rs"]
+#[expect(dead_code, reason = "the test replaces `main`")]
+mod example;
 #[path = "support/python.rs"]
 mod python;
 #[path = "support/session_controller.rs"]
@@ -213,4 +216,27 @@ async fn third_party_robot_works_with_simulated_oven() {
         assert!(has(&line, "robot9", "placed"), "{:#?}", events(&line));
         controller.until("the gripper to be empty", |c| c.states["robot9"].holds.is_empty().then_some(())).await;
     }
+}
+
+#[tokio::test]
+async fn example_oven_heats_only_while_baking() {
+    use brigade::device::runtime::{Options, Runtime};
+    let (broker, pins) = (AnyBroker::all().remove(0), tempfile::tempdir().unwrap());
+    let read_heater = || std::fs::read_to_string(pins.path().join("heater")).unwrap();
+    std::fs::write(pins.path().join("sensor"), "0").unwrap();
+    let oven = example::Oven { pins: pins.path().to_owned(), bake: None };
+    let mut controller = Controller::connect(&broker.url(), &kitchen()).await;
+    let options = Options::new(kitchen(), id("oven1"), vec![broker.url()]);
+    tokio::spawn(Runtime::new(oven, options).run(CancellationToken::new()));
+    controller.until_known("oven1").await;
+    controller.start("oven1", TaskStart { after: Some(After::loaded(0)), ..task("long", Action::Bake, 600_000) });
+    controller.until_task("oven1", "1.0.0-long", TaskState::Waiting).await;
+    assert_eq!(read_heater(), "0");
+    std::fs::write(pins.path().join("sensor"), "1").unwrap();
+    controller.until("the heat to be on", |_| (read_heater() == "1").then_some(())).await;
+    controller.instruct("oven1", Op::HeatOff(0));
+    controller.until("the heat to be off", |_| (read_heater() == "0").then_some(())).await;
+    controller.start("oven1", task("short", Action::Bake, 100));
+    controller.until_task("oven1", "1.0.0-short", TaskState::Finished).await;
+    assert_eq!(read_heater(), "0");
 }

@@ -2,12 +2,15 @@
 //!
 //! `Session` makes the decisions, without a clock, randomness or I/O. `runtime` connects a session to MQTT. Firmware authors implement
 //! `Device`. This crate does not depend on orders, recipes or the kitchen's state machine.
+//!
+//! `examples/oven.rs` is the complete firmware of an oven.
 
 mod firmware;
 pub mod runtime;
 pub mod session;
 mod verifier;
 
+pub use brigade_protocol as protocol;
 pub use firmware::{Device, DeviceEvent, End, Status};
 pub use session::{Notice, Output, Session};
 pub use verifier::Verifier;
