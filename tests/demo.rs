@@ -49,6 +49,14 @@ fn orders_of_all_sizes_are_delivered_once() {
 }
 
 #[test]
+fn orders_are_delivered_through_conveyor_oven() {
+    let line = concat!(env!("CARGO_MANIFEST_DIR"), "/crates/device-sim/lines/conveyor.toml");
+    let (report, output) = run_demo(&["--orders", "2", "--speed", "30", "--line", line]);
+    assert_all_delivered_once(&report, 2, 3);
+    assert!(output.status.success());
+}
+
+#[test]
 fn leader_crashes_cause_no_loss_or_duplication() {
     let (report, output) = run_demo(&["--orders", "4", "--pizzas", "2", "--speed", "20", "--kill-leader-every", "4"]);
     assert_all_delivered_once(&report, 4, 8);

@@ -2,6 +2,7 @@
 // last.
 
 import { aboutDevice } from "./actions.js";
+import { belt, isRiding } from "./belt.js";
 import { h } from "./dom.js";
 import { left, since, store } from "./store.js";
 import { amount, clock, countdown, heldBy, plain, tone } from "./words.js";
@@ -48,10 +49,11 @@ function waiting(kind) {
 function device(d, pizzas) {
   const why = store.why.get(d.id);
   const idle = why && why.reason !== "working" && why.text;
-  return h("article.device", { key: d.id, class: `${tone(d.state)} ${d.kind === "camera" ? "small" : ""}` },
+  return h("article.device", { key: d.id, class: `${tone(d.state)} ${d.kind === "camera" ? "small" : d.conveyor ? "wide" : ""}` },
     h("button.device-name", { onclick: () => aboutDevice(d), "aria-label": `${d.id}, ${plain(d.state)}: show actions` },
       h("b", {}, d.id), h("span.state", {}, plain(d.state)), d.zone && h("small.soft", {}, d.zone)),
-    d.lanes.filter(l => l.content || l.attempts.length || l.incident).map(l => lane(d, l, pizzas)),
+    d.conveyor && belt(d, pizzas),
+    d.lanes.filter(l => d.conveyor ? !isRiding(l) && (l.content || l.incident) : l.content || l.attempts.length || l.incident).map(l => lane(d, l, pizzas)),
     d.errors.length > 0 && h("p.bad", {}, d.errors.join(", ")),
     (d.holds ?? []).map(hold => h("p.warn", {}, heldBy(hold))),
     quarantine(d),

@@ -1,6 +1,7 @@
 // The wall screen: devices and orders, readable from two metres, without buttons. If some do not fit, it shows how many more there are.
 
 import { ahead, idPizzas } from "./line.js";
+import { riders } from "./belt.js";
 import { h } from "./dom.js";
 import { left, store } from "./store.js";
 import { amount, clock, countdown, plain, tone } from "./words.js";
@@ -29,10 +30,16 @@ export function wall() {
 function tile(d, pizzas) {
   const word = d.state === "SUSPENDED" ? (d.kind === "human" ? "away" : "manual") : SHORT[d.state] ?? plain(d.state);
   const bad = ["bad", "warn"].includes(tone(d.state)), slots = d.lanes.filter(l => l.content || l.attempts.length).slice(0, 2);
+  const [first] = riders(d, pizzas);
   return h("article.tile", { key: d.id, class: tone(d.state) }, h("span.tile-name", {}, d.id),
     ...(bad ? [h("b.tile-word", { key: "state" }, word)]
+      : first ? [arrival(first)]
       : slots.length ? slots.map(l => doing(d, l, pizzas)) : [h("b.tile-word.soft", { key: "state" }, "free")]));
 }
+
+/** Returns the countdown for the first pizza on a conveyor. */
+const arrival = r => h(r.arrives > 0 ? "div" : "div.bad", { key: "belt" },
+  h("b.tile-count", {}, countdown(Math.max(0, r.arrives > 0 ? r.arrives : r.falls))), h("span.tile-what", {}, r.arrives > 0 ? r.name : "until it falls"));
 
 function doing(d, l, pizzas) {
   const attempt = /^(\S+?)-(.+)#/.exec(l.attempts[0] ?? ""), pizza = pizzas.get(l.content ?? attempt?.[1]);

@@ -88,6 +88,7 @@ impl Bench {
             lanes: vec![0],
             actions: actions_of(kind).iter().map(action).collect(),
             stages: Vec::new(),
+            conveyor: None,
             heartbeat_ms: 1_000,
             orphan_ms: 10_000,
         };

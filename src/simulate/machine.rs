@@ -49,6 +49,7 @@ impl Machine {
             lanes: (0..lanes as Lane).collect(),
             actions: actions_of(kind).iter().map(action).collect(),
             stages: Vec::new(),
+            conveyor: None,
             heartbeat_ms: 1_000,
             orphan_ms: 10_000,
         };
@@ -76,10 +77,11 @@ impl Machine {
         self.record_result(instruction, CommandResult::Done);
     }
 
-    /// Cancels a task if possible. Once started, a load, unload or discard runs to completion.
+    /// Cancels a task if possible. Once started, a load, an unload, a discard or a bake on a belt runs to completion.
     pub fn cancel(&mut self, instruction: InstructionId, attempt: AttemptId) {
         if let Some(work) = self.tasks.get_mut(&attempt) {
-            let moves = matches!(work.task.action, Action::Load | Action::Unload | Action::Discard);
+            let moves = matches!(work.task.action, Action::Load | Action::Unload | Action::Discard)
+                || self.facts.conveyor.is_some();
             let ends = match work.state {
                 TaskState::Waiting => true,
                 TaskState::Running | TaskState::Paused => !moves,

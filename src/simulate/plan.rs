@@ -1,6 +1,7 @@
 //! Input for a simulation: a line of devices, a menu, orders, failures, and the site's settings.
 
-use crate::kitchen::{DeviceKind, Millis, Recipe, RecipeId, Settings};
+use crate::kitchen::limit::{self, SteadyRate};
+use crate::kitchen::{Conveyor, DeviceKind, Millis, Recipe, RecipeId, Settings};
 
 /// Number of devices of each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -10,12 +11,26 @@ pub struct LinePlan {
     pub ovens: u32,
     /// Slots in each oven.
     pub slots_per_oven: u32,
+    /// Belt of each oven, if the ovens are conveyors.
+    pub conveyor: Option<Conveyor>,
     /// Number of after-oven robots.
     pub after: u32,
     pub cameras: u32,
 }
 
 impl LinePlan {
+    /// Returns the highest rate that the line can sustain with these pizzas.
+    pub fn steady_rate(&self, pizzas: &[Recipe]) -> Option<SteadyRate> {
+        let line = |slots| limit::Line { before: self.before, slots, after: self.after };
+        let Some(belt) = self.conveyor else {
+            return limit::steady_rate(&pizzas.iter().collect(), line(self.ovens * self.slots_per_oven));
+        };
+        // An entry acts like one slot that is occupied for the spacing and one transfer. The formula adds two transfers.
+        let at_entry = |r: &Recipe| Recipe { bake_ms: belt.spacing_ms.saturating_sub(r.transfer_ms), ..r.clone() };
+        let pizzas: Vec<Recipe> = pizzas.iter().map(at_entry).collect();
+        limit::steady_rate(&pizzas.iter().collect(), line(self.ovens))
+    }
+
     /// Returns (ID prefix, kind, device count, lanes per device) for each kind of device. Devices of each kind are numbered from 1.
     pub fn devices(&self) -> [(&'static str, DeviceKind, u32, u32); 4] {
         [
@@ -30,7 +45,9 @@ impl LinePlan {
 impl std::fmt::Display for LinePlan {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}/{}", self.before, self.ovens)?;
-        if self.slots_per_oven != 1 {
+        if let Some(belt) = self.conveyor {
+            write!(f, "c{}:{}:{}", belt.travel_ms / 1_000, belt.spacing_ms / 1_000, belt.exit_ms / 1_000)?;
+        } else if self.slots_per_oven != 1 {
             write!(f, "x{}", self.slots_per_oven)?;
         }
         write!(f, "/{}", self.after)?;
@@ -49,7 +66,7 @@ pub struct BadPlan(pub String);
 impl std::str::FromStr for LinePlan {
     type Err = BadPlan;
 
-    /// Parses `2/4/2`, `2/4x2/2` (ovens with two slots) or `2/4/2/3` (three cameras).
+    /// Parses `2/4/2`, `2/4x2/2` (ovens with two slots), `2/1c150:45:30/2` (a conveyor) or `2/4/2/3` (three cameras).
     fn from_str(text: &str) -> Result<Self, BadPlan> {
         let bad = || {
             let use_this = "use before/ovens/after, as in 2/4/2. Add x2 for ovens with two slots (2/4x2/2), and /3 for three cameras (2/4/2/3)";
@@ -57,7 +74,11 @@ impl std::str::FromStr for LinePlan {
         };
         let parts: Vec<&str> = text.split('/').collect();
         let [before, ovens, after, rest @ ..] = parts.as_slice() else { return Err(bad()) };
-        let (ovens, slots) = ovens.split_once('x').unwrap_or((ovens, "1"));
+        let (ovens, slots, conveyor) = match (ovens.split_once('c'), ovens.split_once('x')) {
+            (Some((ovens, times)), _) => (ovens, "1", Some(parse_conveyor(times)?)),
+            (None, Some((ovens, slots))) => (ovens, slots, None),
+            (None, None) => (*ovens, "1", None),
+        };
         let number = |text: &str| text.parse::<u32>().ok().filter(|n| *n <= 200).ok_or_else(bad);
         let cameras = match rest {
             [] => 0,
@@ -67,7 +88,9 @@ impl std::str::FromStr for LinePlan {
         let line = Self {
             before: number(before)?,
             ovens: number(ovens)?,
-            slots_per_oven: number(slots)?,
+            // A belt needs two more slots, for the pizzas at its entry and exit.
+            slots_per_oven: conveyor.map_or(number(slots)?, |belt| (belt.count_places() + 2).min(16)),
+            conveyor,
             after: number(after)?,
             cameras,
         };
@@ -78,6 +101,18 @@ impl std::str::FromStr for LinePlan {
         }
         Ok(line)
     }
+}
+
+/// Parses `TRAVEL:SPACING:EXIT`, in seconds.
+fn parse_conveyor(text: &str) -> Result<Conveyor, BadPlan> {
+    let times: Vec<_> = text.split(':').map(|part| Some(Millis::from(part.parse::<u32>().ok()?) * 1_000)).collect();
+    let [Some(travel_ms), Some(spacing_ms), Some(exit_ms)] = times[..] else {
+        return Err(BadPlan(format!(
+            "{text:?} is not a conveyor: use travel:spacing:exit in seconds, as in 150:45:30"
+        )));
+    };
+    let belt = Conveyor { travel_ms, spacing_ms, exit_ms };
+    belt.check().map(|()| belt).map_err(|why| BadPlan(format!("the line {why}")))
 }
 
 /// An order, with its time of arrival.
@@ -127,8 +162,11 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Creates a plan without orders, noise or failures.
-    pub fn new(line: LinePlan, menu: Vec<Recipe>) -> Self {
+    /// Creates a plan without orders, noise or failures. On conveyors, every recipe bakes for the belt's travel time.
+    pub fn new(line: LinePlan, mut menu: Vec<Recipe>) -> Self {
+        if let Some(belt) = line.conveyor {
+            menu.iter_mut().for_each(|recipe| recipe.bake_ms = belt.travel_ms);
+        }
         Self {
             line,
             menu,

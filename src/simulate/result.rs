@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::kitchen::limit::{Bottleneck, Line, lower_bound, steady_rate};
+use crate::kitchen::limit::{Bottleneck, Line, lower_bound};
 use crate::kitchen::report::Job;
 use crate::kitchen::{
     Event, Kitchen, Millis, OrderId, OrderStatus, PizzaId, PizzaState, Recipe, RecipeId, Reply, Spoiled,
@@ -142,9 +142,8 @@ impl Tally {
         let recipes: BTreeMap<_, &Recipe> = plan.menu.iter().map(|r| (&r.id, r)).collect();
         let asked: Vec<Recipe> =
             plan.arrivals.iter().flat_map(|a| &a.items).filter_map(|id| Some((*recipes.get(id)?).clone())).collect();
-        let line = limits_of(plan);
         let (lower_bound_ms, by) = bound_of(plan, &recipes).map_or((0, "nothing"), |(ms, by)| (ms, by.as_str()));
-        let steady = steady_rate(&asked.iter().collect(), line);
+        let steady = plan.line.steady_rate(&asked);
         let first = plan.arrivals.iter().map(|a| a.at).min().unwrap_or(0);
         let makespan_ms = self.last_packed.saturating_sub(first);
         let packed = kitchen.meta().packed;
@@ -202,7 +201,8 @@ fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Mill
 /// Returns the line in the form that `lower_bound` and `steady_rate` need.
 pub fn limits_of(plan: &Plan) -> Line {
     let line = plan.line;
-    Line { before: line.before, slots: line.ovens * line.slots_per_oven, after: line.after }
+    let places = line.conveyor.map_or(u32::MAX, |belt| belt.count_places());
+    Line { before: line.before, slots: line.ovens * line.slots_per_oven.min(places), after: line.after }
 }
 
 /// Returns a percentile of a sorted list, or 0 for an empty list.

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 use crate::kitchen::rows::{self, InMemory};
 use crate::kitchen::{
     Applied, AttemptId, Command, Content, Decision, Entry, Instruction, InstructionId, Kitchen, Life, Millis, NewOrder,
-    Op, Question, Reply, Report, Rules,
+    Op, PizzaId, Question, Reply, Report, Rules,
 };
 
 use super::plan::Plan;
@@ -26,6 +26,8 @@ enum Event {
     Instruction(Box<Instruction>),
     /// A device finishes a task.
     TaskEnds(usize, AttemptId),
+    /// A pizza reaches the end of a conveyor.
+    Falls(usize, PizzaId),
     /// A device's report reaches the kitchen.
     Report(usize, Box<Report>),
     /// A device fails; the second number is its boot ID.
@@ -134,6 +136,12 @@ impl<'a> Simulation<'a> {
         self.handle(event);
         for started in self.world.start_tasks(self.now) {
             self.schedule(started.ends_at, Event::TaskEnds(started.machine, started.attempt));
+            if let Some(belt) = self.world.machines[started.machine].facts.conveyor {
+                self.schedule(
+                    started.ends_at + belt.exit_ms,
+                    Event::Falls(started.machine, started.attempt.task.pizza),
+                );
+            }
         }
         self.send_reports();
         true
@@ -144,6 +152,7 @@ impl<'a> Simulation<'a> {
             Event::Order(n) => self.place_order(n),
             Event::Instruction(instruction) => self.world.deliver(*instruction),
             Event::TaskEnds(machine, attempt) => self.world.finish(machine, attempt, self.now),
+            Event::Falls(machine, pizza) => self.world.drop_from_belt(machine, pizza),
             Event::Report(machine, report) => {
                 let device = self.world.machines[machine].id.clone();
                 self.apply(Command::RecordReport { device, report: *report });

@@ -81,3 +81,14 @@ fn shelf_reduces_burnt_pizzas_when_robots_fail() {
     assert!(fetched > 3, "{fetched} pizzas were shelved and fetched");
     assert!(2 * with <= without + 1, "{with} burnt with a shelf, {without} without");
 }
+
+#[test]
+fn conveyor_is_limited_by_spacing_and_drops_pizzas_only_if_robots_fail() {
+    let mut plan = plan("3/1c150:60:40/2", 40);
+    let outcome = run(&plan);
+    assert_eq!((outcome.line.as_str(), outcome.packed, outcome.remade), ("3/1c150:60:40/2", 40, 0));
+    assert!((39 * 68_000..46 * 68_000).contains(&outcome.makespan_ms), "{}", outcome.makespan_ms);
+    plan.failures = Failures { robots_mtbf_ms: 600_000, mttr_ms: 300_000, ..Failures::default() };
+    let outcome = run(&plan);
+    assert!(outcome.packed == 40 && outcome.burnt == 0 && outcome.remade_by.contains_key("DROPPED"), "{outcome:?}");
+}

@@ -36,6 +36,9 @@ impl World {
         for (name, kind, count, lanes) in plan.line.devices() {
             machines.extend((1..=count).map(|n| Machine::new(format!("{name}{n}"), kind, lanes)));
         }
+        for oven in machines.iter_mut().filter(|machine| machine.facts.can(Action::Bake)) {
+            oven.facts.conveyor = plan.line.conveyor;
+        }
         let by_id = machines.iter().enumerate().map(|(n, m)| (m.id.clone(), n)).collect();
         let chance = Chance::new(plan.seed);
         let (noise_permille, bad_permille) = (plan.noise_permille, plan.failures.bad_permille);
@@ -84,7 +87,7 @@ impl World {
     fn start(&mut self, number: usize, attempt: AttemptId, now: Millis) -> Started {
         let takes_ms = {
             let task = &self.machines[number].tasks[&attempt].task;
-            self.chance.about(task.params.ms, self.noise_permille)
+            task.params.travel_ms.unwrap_or_else(|| self.chance.about(task.params.ms, self.noise_permille))
         };
         let machine = &mut self.machines[number];
         let work = machine.tasks.get_mut(&attempt).expect("this task was listed as able to start");
@@ -107,17 +110,34 @@ impl World {
         let params = &work.task.params;
         let (action, lane, slot) = (work.task.action, work.task.lane, params.oven.clone().or(params.shelf.clone()));
         self.record(number, attempt, now, "");
+        let is_missed = action == Action::Unload && slot.as_ref().is_some_and(|slot| self.has_fallen(slot));
         let code = match action {
             Action::Inspect if self.chance.happens(self.bad_permille) => "FAIL",
             Action::Inspect => "PASS",
+            _ if is_missed => "NOTHING_THERE",
             _ => "",
         };
-        self.move_pizza(number, attempt.task.pizza, action, lane, slot.as_ref());
+        if !is_missed {
+            self.move_pizza(number, attempt.task.pizza, action, lane, slot.as_ref());
+        }
         let machine = &mut self.machines[number];
         let work = machine.tasks.get_mut(&attempt).expect("this task was found above");
-        work.state = TaskState::Finished;
+        work.state = if is_missed { TaskState::Failed } else { TaskState::Finished };
         work.code = code.to_owned();
         machine.is_changed = true;
+    }
+
+    /// Removes a pizza that has reached the end of a running belt, unless a robot has taken it.
+    pub fn drop_from_belt(&mut self, number: usize, pizza: PizzaId) {
+        let oven = &mut self.machines[number];
+        let before = oven.holds.len();
+        oven.holds.retain(|_, content| !oven.is_up || *content != Content::Pizza(pizza));
+        oven.is_changed |= oven.holds.len() < before;
+    }
+
+    fn has_fallen(&self, slot: &Place) -> bool {
+        let oven = self.by_id.get(&slot.device).map(|number| &self.machines[*number]);
+        oven.is_some_and(|oven| oven.facts.conveyor.is_some() && !oven.holds.contains_key(&slot.lane))
     }
 
     fn move_pizza(&mut self, number: usize, pizza: PizzaId, action: Action, lane: u8, slot: Option<&Place>) {

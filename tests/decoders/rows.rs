@@ -26,6 +26,7 @@ fn facts(kind: DeviceKind) -> Facts {
         lanes: vec![0, 1],
         actions: actions_of(kind).iter().map(action).collect(),
         stages: Vec::new(),
+        conveyor: None,
         heartbeat_ms: 1_000,
         orphan_ms: 10_000,
     }

@@ -19,6 +19,7 @@ pub fn facts(kind: DeviceKind) -> Facts {
         lanes: vec![0],
         actions: actions_of(kind).iter().map(action).collect(),
         stages: Vec::new(),
+        conveyor: None,
         heartbeat_ms: 1_000,
         orphan_ms: 0,
     }

@@ -100,6 +100,11 @@ impl Kitchen {
         self.meta.backend.lease_until = self.meta.backend.lease_until.min(self.meta.now);
         for id in self.pizzas.active().keys().copied().collect::<Vec<_>>() {
             let Some(pizza) = self.pizzas.get(&id) else { continue };
+            // The time at which the pizza falls off its belt is no longer known.
+            if self.ride_of(pizza).is_some() {
+                self.discard(id, Spoiled::Stale, true);
+                continue;
+            }
             let loading =
                 self.attempts.latest(id, Job::Load).is_some() || matches!(pizza.custody, Custody::Between(..));
             let bakes_unseen = self.bakes_unseen(pizza);

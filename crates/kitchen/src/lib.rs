@@ -39,7 +39,7 @@ pub use access::{NewToken, Role, Token, TokenHash};
 pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
 pub use audit::{AuditContext, AuditOutcome, AuditRecord};
-pub use brigade_types::{ClusterId, ids, report, text, vocabulary};
+pub use brigade_types::{ClusterId, Conveyor, ids, report, text, vocabulary};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};

@@ -37,8 +37,10 @@ impl Rules {
     pub const READOPTION: Self = Self(5);
     /// Each cluster has a random ID (`cluster`), and devices that ignore it count as down (`devices::control`).
     pub const CLUSTER_ID: Self = Self(5);
+    /// Ovens can be conveyors (`devices::belt`).
+    pub const CONVEYORS: Self = Self(5);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self::CLUSTER_ID;
+    pub const NEWEST: Self = Self::CONVEYORS;
 }
 
 impl Default for Rules {
@@ -67,6 +69,7 @@ impl Command {
             | Self::RecordForeignReport { .. }
             | Self::NoteDeafDevice { .. }
             | Self::DecideIncident { decision: crate::Decision::TakeOver, .. } => Rules::CLUSTER_ID,
+            Self::RecordFacts { facts, .. } if facts.conveyor.is_some() => Rules::CONVEYORS,
             Self::PlaceOrder(_)
             | Self::CancelOrder { .. }
             | Self::CollectOrder { .. }

@@ -99,7 +99,8 @@ impl Kitchen {
     fn compute_status(&self) -> KitchenStatus {
         let mut status = KitchenStatus::default();
         for device in self.devices.values() {
-            let lanes = device.lanes.len() as u32;
+            let places = device.facts.conveyor.map_or(u32::MAX, |belt| belt.count_places());
+            let lanes = places.min(device.lanes.len() as u32);
             count(&mut status.prep, device, Action::Prep, 1);
             count(&mut status.bake, device, Action::Bake, lanes);
             count(&mut status.finish, device, Action::Finish, 1);

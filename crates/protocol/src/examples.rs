@@ -96,6 +96,7 @@ fn facts(kind: DeviceKind, actions: Vec<ActionFacts>, stages: Vec<Id>) -> Messag
         hb_ms,
         orphan_ms,
         stages,
+        conveyor: None,
         controller_keys: Vec::new(),
     }
     .into()

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::id::{Act, Id};
-use brigade_types::{Action, DeviceKind, Lane, Millis};
+use brigade_types::{Action, Conveyor, DeviceKind, Lane, Millis};
 
 /// `facts`: a device's identity and capabilities.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +32,9 @@ pub struct Facts {
     /// Cameras: stages that the camera can inspect (`prep`, `bake`, `finish`).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stages: Vec<Id>,
+    /// Ovens: the belt of a conveyor oven.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub conveyor: Option<Conveyor>,
     /// Public keys that the device verifies signatures with. Empty if the device obeys unsigned messages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub controller_keys: Vec<super::signature::PublicKey>,

@@ -32,8 +32,8 @@ pub use state::{Fault, Fence, Hold, InstructionResult, Level, Reported, State, T
 pub use topic::{Leaf, Topic, controller_filters, device_filters};
 
 pub use brigade_types::{
-    Action, ClusterId, CommandResult, Condition, Content, DeviceId, DeviceKind, Epoch, InstructionId, Lane, Millis,
-    Mode, NodeId, Report, TaskState, Verdict,
+    Action, ClusterId, CommandResult, Condition, Content, Conveyor, DeviceId, DeviceKind, Epoch, InstructionId, Lane,
+    Millis, Mode, NodeId, Report, TaskState, Verdict,
 };
 
 /// Protocol version, sent in every `v` field.

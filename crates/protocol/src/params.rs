@@ -24,6 +24,9 @@ pub struct Params {
     /// How long the pizza may stay in the slot after the bake, in milliseconds (`bake`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
+    /// Travel time that the controller assumes for a conveyor oven, in milliseconds (`bake`).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub travel_ms: Option<Millis>,
     /// Name of the oven program (`bake`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub program: Option<Id>,

@@ -1,12 +1,14 @@
 //! Types shared by the kitchen and the device protocol: IDs, vocabulary and device reports.
 
 mod cluster_id;
+mod conveyor;
 pub mod ids;
 pub mod report;
 pub mod text;
 pub mod vocabulary;
 
 pub use cluster_id::ClusterId;
+pub use conveyor::Conveyor;
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
 pub use report::{
     Ages, AttemptId, CommandResult, Condition, Content, Job, Mode, Report, TaskId, TaskReport, TaskState,

@@ -87,12 +87,14 @@ impl Client {
         Ok(placed)
     }
 
+    /// Returns the recipes that at least one oven can bake.
     async fn menu(&self) -> Result<Vec<String>> {
         let recipes = self.get("/v1/recipes").await.context("no replica returned its menu")?;
-        let ids = recipes["items"].as_array().into_iter().flatten();
+        let devices = self.get("/v1/devices").await.context("no replica returned its devices")?;
+        let ids = recipes["items"].as_array().into_iter().flatten().filter(|recipe| has_oven_for(recipe, &devices));
         let menu: Vec<String> = ids.filter_map(|r| Some(r["id"].as_str()?.to_owned())).collect();
         if menu.is_empty() {
-            bail!("the menu is empty");
+            bail!("no recipe on the menu suits the ovens: set travel_ms of a conveyor to the bake_ms of a recipe");
         }
         Ok(menu)
     }
@@ -239,4 +241,13 @@ impl Client {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
+}
+
+/// Returns false if all ovens are conveyors that can't bake this recipe.
+fn has_oven_for(recipe: &Value, devices: &Value) -> bool {
+    let ms = |field: &str| recipe[field].as_u64().unwrap_or(0);
+    let belt_of = |oven: &Value| serde_json::from_value::<crate::kitchen::Conveyor>(oven["conveyor"].clone()).ok();
+    let ovens = devices["items"].as_array().into_iter().flatten().filter(|device| device["kind"] == "oven");
+    let belts: Vec<_> = ovens.map(belt_of).collect();
+    belts.is_empty() || belts.iter().any(|belt| belt.is_none_or(|belt| belt.suits(ms("bake_ms"), ms("transfer_ms"))))
 }

@@ -12,6 +12,9 @@ pub struct Args {
     /// Numbers of before-oven robots, ovens and after-oven robots, separated by slashes
     ///
     /// For example, 2/4x2/2 gives each oven two slots, and 2/4/2/3 adds three cameras.
+    ///
+    /// 2/1c150:45:30/2 has one conveyor oven. Every pizza bakes for 150 s, follows the previous one after at least 45 s, and must be taken
+    /// within 30 s.
     #[arg(long, value_name = "LINE", default_value = "2/4/2", value_delimiter = ',')]
     line: Vec<LinePlan>,
     /// Additional line layouts to compare, such as 2/5/2,3/4/2

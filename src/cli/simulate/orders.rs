@@ -3,7 +3,6 @@
 use anyhow::{Context, Result, bail};
 
 use crate::kitchen::Recipe;
-use crate::kitchen::limit::{Line, steady_rate};
 use crate::simulate::LinePlan;
 use crate::simulate::arrivals::{Rate, at_once, at_rate, from_text};
 use crate::simulate::plan::Arrival;
@@ -89,6 +88,5 @@ impl Orders {
 
 /// Returns the highest rate that a line can sustain, in pizzas per hour.
 fn limit_per_hour(mix: &[Recipe], line: LinePlan) -> f64 {
-    let line = Line { before: line.before, slots: line.ovens * line.slots_per_oven, after: line.after };
-    steady_rate(&mix.iter().collect(), line).map_or(0.0, |rate| rate.milli_per_hour as f64 / 1_000.0)
+    line.steady_rate(mix).map_or(0.0, |rate| rate.milli_per_hour as f64 / 1_000.0)
 }

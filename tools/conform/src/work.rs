@@ -55,6 +55,7 @@ impl Bench {
         let params = Params {
             ms: Some(ms),
             window_ms: bake.then_some(START_WITHIN_MS),
+            travel_ms: self.facts().conveyor.map(|belt| belt.travel_ms),
             station: inspect.then(|| self.options.device.clone()),
             stage: inspect.then_some(stage),
             ..Params::default()

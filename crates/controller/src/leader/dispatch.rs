@@ -94,6 +94,8 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
             && (behind || (!is_foreign && (unheard || returned || other_boot)))
         {
             questions.push((device.id.clone(), boot, protocol::Op::StateGet));
+        } else if let Some(boot) = boot.filter(|_| seen.is_some_and(|report| may_have_other_belt(device, report))) {
+            questions.push((device.id.clone(), boot, protocol::Op::FactsGet));
         }
     }
     for (id, pulse) in &memory.pulses {
@@ -110,6 +112,13 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
         }
     }
     outgoing
+}
+
+/// Returns true if an oven has just rejected a bake as invalid. It may have a belt that the kitchen does not know about, because
+/// its facts were lost or were recorded by an older release.
+fn may_have_other_belt(device: &Device, report: &protocol::Report) -> bool {
+    let has_rejected = report.results.iter().any(|(_, result)| *result == protocol::CommandResult::RejectedInvalid);
+    device.facts.kind == protocol::DeviceKind::Oven && device.rest_until.is_some() && has_rejected
 }
 
 /// Returns the zone holds and resumes that have not been published in this tenure. Publishing them only reduces
@@ -197,6 +206,7 @@ fn to_params(params: &Params) -> protocol::Params {
         oven: params.oven.as_ref().map(|p| p.device.clone()),
         slot: params.oven.as_ref().or(params.shelf.as_ref()).map(|p| p.lane),
         window_ms: params.window_ms,
+        travel_ms: params.travel_ms,
         program: id(&params.program),
         station: params.station.as_ref().map(|p| p.device.clone()),
         lane: params.station.as_ref().map(|p| p.lane),

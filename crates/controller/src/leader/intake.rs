@@ -124,6 +124,13 @@ fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: 
     if kitchen.device(device).is_some_and(|known| memory.may_retry_facts(known)) {
         memory.refused.remove(device);
     }
+    // Older replicas would drop the belt from these facts. `dispatch` keeps asking for them, so the oven joins after the upgrade.
+    if facts.conveyor.is_some() && kitchen.rules() < Rules::CONVEYORS {
+        if !std::mem::replace(&mut memory.has_deferred_conveyor, true) {
+            tracing::warn!("Conveyor oven {device} can't be used until all replicas support rules version 5");
+        }
+        return Meaning::Nothing;
+    }
     let facts = to_facts(facts);
     let known = kitchen.device(device).is_some_and(|d| d.facts == facts);
     if known || memory.refused.get(device) == Some(&facts) {
@@ -176,5 +183,6 @@ pub fn to_facts(facts: &protocol::Facts) -> kitchen::Facts {
         stages: facts.stages.iter().map(|s| s.as_str().to_owned()).collect(),
         heartbeat_ms: facts.hb_ms,
         orphan_ms: facts.orphan_ms,
+        conveyor: facts.conveyor,
     }
 }

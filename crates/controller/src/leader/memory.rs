@@ -64,6 +64,8 @@ pub struct Memory {
     pub unsettled: BTreeSet<DeviceId>,
     /// Facts that the kitchen refused, for each device. They are not proposed again.
     pub refused: BTreeMap<DeviceId, Facts>,
+    /// True once the log has warned of a conveyor oven that needs a newer rules version.
+    pub has_deferred_conveyor: bool,
     /// Last proposed report from each device.
     pub reports: BTreeMap<DeviceId, Report>,
     /// Boot ID and number of each device's current connection, to recognize will messages from older connections.

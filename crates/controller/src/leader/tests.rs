@@ -50,6 +50,7 @@ fn facts(kind: DeviceKind) -> Facts {
         hb_ms: 1_000,
         orphan_ms: 10_000,
         stages,
+        conveyor: None,
         controller_keys: Vec::new(),
     }
 }

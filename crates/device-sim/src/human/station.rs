@@ -63,6 +63,7 @@ impl Station {
             hb_ms: HEARTBEAT_MS,
             orphan_ms: ORPHAN_MS,
             stages: Vec::new(),
+            conveyor: None,
             controller_keys: Vec::new(),
         }
     }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::sim::Faults;
 use brigade_protocol::signature::PublicKey;
-use brigade_protocol::{DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis};
+use brigade_protocol::{Conveyor, DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis};
 
 /// A line of simulated devices.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -56,6 +56,9 @@ pub struct DeviceLine {
     /// Stages that the device inspects. Only for cameras.
     #[serde(default)]
     pub stages: Vec<Id>,
+    /// Belt of a conveyor oven. Its times are scaled by `speed_pct`.
+    #[serde(default)]
+    pub conveyor: Option<Conveyor>,
     /// Kitchen zone where the device is located.
     #[serde(default)]
     pub zone: Option<Id>,
@@ -144,6 +147,7 @@ impl Line {
             kind,
             lanes: lanes_default(),
             stages: stage.map(|stage| stage.parse().expect("built-in names are valid IDs")).into_iter().collect(),
+            conveyor: None,
             zone: None,
             key: None,
             faults: Faults::default(),
@@ -176,7 +180,18 @@ impl Line {
         if self.speed_pct == 0 || self.hb_ms == 0 {
             return Err(Error::Form { why: "speed_pct and hb_ms must be greater than 0".to_owned() });
         }
-        Ok(())
+        self.devices.iter().try_for_each(DeviceLine::check_conveyor)
+    }
+}
+
+impl DeviceLine {
+    fn check_conveyor(&self) -> Result<(), Error> {
+        let checked = match self.conveyor {
+            Some(_) if self.kind != DeviceKind::Oven => Err("has a conveyor: only an oven can have one".to_owned()),
+            Some(belt) => belt.check(),
+            None => Ok(()),
+        };
+        checked.map_err(|why| Error::Form { why: format!("device {} {why}", self.id) })
     }
 }
 

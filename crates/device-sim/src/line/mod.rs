@@ -16,7 +16,7 @@ use super::sim::{self, FaultHandle, Faults, Machine, MachineOptions, Place, Reco
 use brigade_device::runtime::{Options, Runtime};
 use brigade_history::DeviceFact;
 use brigade_net::tls::Dialer;
-use brigade_protocol::{DeviceId, Facts, Id, Lane};
+use brigade_protocol::{Conveyor, DeviceId, Facts, Id, Lane, Millis};
 
 /// A running line. Dropping it powers off all devices.
 pub struct LineHandle {
@@ -90,6 +90,7 @@ impl LineHandle {
         if let Some(task) = &running {
             task.abort();
             self.world.record().write(DeviceFact::new(device, "unpowered"));
+            self.world.drive_belt(&device.clone().into(), false);
             // Cutting the power also switches off the heat.
             let lanes = self.line.devices.iter().filter(|line| line.id == *device).flat_map(|line| &line.lanes);
             lanes.for_each(|lane| self.world.cool(&Place::new(device.clone(), *lane)));
@@ -159,7 +160,13 @@ impl LineHandle {
     fn facts(&self, device: &DeviceLine) -> Facts {
         let facts = facts_of(device.kind, device.lanes.clone(), self.line.speed_pct, self.line.hb_ms);
         let orphan_ms = self.line.orphan_ms.unwrap_or(facts.orphan_ms);
-        Facts { zone: device.zone.clone(), stages: device.stages.clone(), orphan_ms, ..facts }
+        let scale = |ms: Millis| (ms * 100 / u64::from(self.line.speed_pct.max(1))).max(1);
+        let conveyor = device.conveyor.map(|belt| Conveyor {
+            travel_ms: scale(belt.travel_ms),
+            spacing_ms: scale(belt.spacing_ms),
+            exit_ms: scale(belt.exit_ms),
+        });
+        Facts { zone: device.zone.clone(), conveyor, stages: device.stages.clone(), orphan_ms, ..facts }
     }
 
     fn running(&self) -> MutexGuard<'_, BTreeMap<DeviceId, JoinHandle<()>>> {

@@ -50,6 +50,7 @@ pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Milli
         hb_ms,
         orphan_ms: ORPHAN_MS,
         stages: Vec::new(),
+        conveyor: None,
         controller_keys: Vec::new(),
     }
 }

@@ -57,6 +57,13 @@ impl Default for Faults {
     }
 }
 
+impl Faults {
+    /// Returns true if a conveyor's belt stands still with these faults.
+    pub(super) fn stops_belt(&self) -> bool {
+        self.stuck || self.frozen || self.estop
+    }
+}
+
 /// Shared handle to a device's fault injection settings.
 #[derive(Clone, Debug, Default)]
 pub struct FaultHandle(Arc<Mutex<Faults>>);

@@ -83,7 +83,7 @@ impl ForeignFact {
             (Deed::Picked, Some(slot)) => world.carry(&slot, gripper).map_or("failed", |_| "picked"),
             (Deed::Packed, _) => world.take_away(&gripper).map_or("failed", |_| "packed"),
             (Deed::Discarded, slot) => {
-                gone = world.take_away(&slot.unwrap_or(gripper)).map(|pizza| pizza.to_string());
+                gone = world.take_within_reach(&slot.unwrap_or(gripper)).map(|pizza| pizza.to_string());
                 "discarded"
             }
             (Deed::Failed, _) | (Deed::Placed | Deed::Picked, None) => "failed",

@@ -11,7 +11,7 @@ use super::world::{ImpossibleMove, Place, World};
 use brigade_device::session::Notice;
 use brigade_device::{Device, DeviceEvent, End, Status};
 use brigade_history::DeviceFact;
-use brigade_protocol::{Action, Attempt, DeviceId, Facts, Hold, Id, Lane, Millis, TaskStart, Verdict};
+use brigade_protocol::{Action, Attempt, Condition, DeviceId, Facts, Hold, Id, Lane, Millis, TaskStart, Verdict};
 
 /// Sensor polling interval, in milliseconds.
 const SENSE_MS: Millis = 20;
@@ -64,6 +64,9 @@ impl Machine {
     /// Creates a machine that has just been powered up. Pizzas that it held before are still there.
     pub fn new(options: MachineOptions, world: Arc<World>) -> Self {
         let name = Id::from(options.id.clone());
+        if let Some(conveyor) = options.facts.conveyor {
+            world.install_belt(name.clone(), conveyor);
+        }
         let chance = StdRng::seed_from_u64(options.seed ^ options.boot);
         let (known, epochs, events, motions) = (BTreeMap::new(), BTreeMap::new(), Vec::new(), Vec::new());
         let machine =
@@ -105,6 +108,9 @@ impl Machine {
 
     /// Applies a motion's effects to the world, halfway through and at the end. Returns the result once the motion has ended.
     fn act(&mut self, motion: &mut Motion, faults: &Faults) -> Option<End> {
+        if self.options.facts.conveyor.is_some() {
+            return self.follow_belt(motion, faults);
+        }
         let is_half_way = motion.done_us * 2 >= motion.total_us;
         if is_half_way && faults.fail && motion.action != Action::Bake {
             return Some(failed("JAMMED"));
@@ -116,6 +122,17 @@ impl Machine {
             }
         }
         (motion.done_us >= motion.total_us).then(|| self.complete(&motion.order, motion.action, faults))
+    }
+
+    /// Returns the result of a bake on a conveyor, once the pizza has reached the exit or the belt has stopped.
+    fn follow_belt(&mut self, bake: &mut Motion, faults: &Faults) -> Option<End> {
+        if faults.stops_belt() {
+            return Some(failed("JAMMED"));
+        }
+        // A robot may have taken the pizza from the exit since the last poll.
+        let left_ms = self.world.distance_to_exit(&self.place(bake.order.lane)).unwrap_or(0);
+        bake.done_us = bake.total_us.saturating_sub(left_ms * 1_000);
+        (left_ms == 0).then(|| self.complete(&bake.order, bake.action, faults))
     }
 
     /// Moves the pizza between gripper and slot, halfway through a load or unload.
@@ -132,6 +149,8 @@ impl Machine {
         let pizza = self.world.carry(&from, to)?;
         match action {
             Action::Load => drop(self.known.remove(&order.lane)),
+            // At a conveyor, the robot does not notice if it has taken a different pizza.
+            _ if self.world.has_belt(&slot.device) => drop(self.known.insert(order.lane, order.pizza.clone())),
             _ => drop(self.known.insert(order.lane, pizza.clone())),
         }
         self.record(event, Some(order), |entry| {
@@ -168,7 +187,7 @@ impl Machine {
     }
 
     fn leave(&mut self, order: &TaskStart, from: &Place, event: &str) {
-        let gone = self.world.take_away(from);
+        let gone = self.world.take_within_reach(from);
         if from.device == self.name {
             self.known.remove(&from.lane);
         }
@@ -233,7 +252,8 @@ impl Device for Machine {
         self.known.retain(|lane, _| occupied.contains(lane));
         let holds = occupied.into_iter().map(|lane| Hold { lane, pizza: self.known.get(&lane).cloned() }).collect();
         let faults = self.options.knobs.get();
-        Status { holds, estop: faults.estop, accepts: !faults.refuse, ..Status::default() }
+        let condition = (self.options.facts.conveyor.is_some() && faults.stops_belt()).then_some(Condition::Stopped);
+        Status { holds, condition, estop: faults.estop, accepts: !faults.refuse, ..Status::default() }
     }
 
     fn start(&mut self, now: Millis, task: &TaskStart) {
@@ -255,7 +275,9 @@ impl Device for Machine {
         if action == Action::Bake {
             motion.is_handed_over = true;
             let window_ms = task.params.window_ms.unwrap_or(Millis::MAX / 2);
-            self.world.heat(self.place(task.lane), now + total_ms + window_ms);
+            if self.options.facts.conveyor.is_none() {
+                self.world.heat(self.place(task.lane), now + total_ms + window_ms);
+            }
         }
         self.motions.push(motion);
     }
@@ -295,6 +317,7 @@ impl Device for Machine {
         let faults = self.options.knobs.get();
         self.advance(now, &faults);
         self.world.pass_time(now);
+        self.world.drive_belt(&self.name, !faults.stops_belt());
         let mut going_on = Vec::new();
         for mut motion in std::mem::take(&mut self.motions) {
             match self.act(&mut motion, &faults) {

@@ -3,6 +3,7 @@
 //! The world knows where each pizza really is. Its state survives reboots, and controllers can't access it. Devices know only what their
 //! sensors and their memory tell them. `Record` logs physical events, independently of the controllers.
 
+mod belt;
 mod facts;
 mod faults;
 mod foreign;

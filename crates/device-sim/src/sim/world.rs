@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 
 use parking_lot::{Mutex, MutexGuard};
 
+use super::belt::Belt;
 use super::record::Record;
 use brigade_history::DeviceFact;
-use brigade_protocol::{Id, Lane, Millis};
+use brigade_protocol::{Conveyor, Id, Lane, Millis};
 
 /// A gripper, an oven slot, or a place on a shelf.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,6 +63,31 @@ struct Heat {
 struct Contents {
     pizzas: BTreeMap<Place, PizzaState>,
     heat: BTreeMap<Place, Heat>,
+    belts: BTreeMap<Id, Belt>,
+}
+
+impl Contents {
+    /// Returns the place that a robot reaches when it is sent to `named`. At a conveyor, that is the pizza at the exit, if any.
+    fn reach(&self, named: &Place) -> Option<Place> {
+        let lane = self.belts.get(&named.device).map_or(Some(named.lane), Belt::find_at_exit)?;
+        Some(Place::new(named.device.clone(), lane))
+    }
+
+    fn insert(&mut self, at: Place, pizza: PizzaState) -> Result<(), ImpossibleMove> {
+        if self.pizzas.contains_key(&at) || self.belts.get_mut(&at.device).is_some_and(|belt| !belt.enter(at.lane)) {
+            return Err(ImpossibleMove::Blocked);
+        }
+        self.pizzas.insert(at, pizza);
+        Ok(())
+    }
+
+    fn remove(&mut self, from: &Place) -> Option<Id> {
+        self.heat.remove(from);
+        if let Some(belt) = self.belts.get_mut(&from.device) {
+            belt.remove(from.lane);
+        }
+        self.pizzas.remove(from).map(|found| found.pizza)
+    }
 }
 
 /// The world, shared by all simulated devices of a kitchen.
@@ -106,28 +132,16 @@ impl World {
 
     /// Puts new dough into a gripper.
     pub fn make(&self, at: Place, pizza: Id) -> Result<(), ImpossibleMove> {
-        let mut contents = self.contents();
-        if contents.pizzas.contains_key(&at) {
-            return Err(ImpossibleMove::Blocked);
-        }
-        contents.pizzas.insert(at, PizzaState { pizza, is_burnt: false });
-        Ok(())
+        self.contents().insert(at, PizzaState { pizza, is_burnt: false })
     }
 
     /// Moves a pizza from one place to another, and returns its ID.
     pub fn carry(&self, from: &Place, to: Place) -> Result<Id, ImpossibleMove> {
         let mut contents = self.contents();
-        if !contents.pizzas.contains_key(from) {
-            return Err(ImpossibleMove::NothingThere);
-        }
-        if contents.pizzas.contains_key(&to) {
-            return Err(ImpossibleMove::Blocked);
-        }
-        let found = contents.pizzas.remove(from).ok_or(ImpossibleMove::NothingThere)?;
-        let pizza = found.pizza.clone();
-        contents.heat.remove(from);
-        contents.pizzas.insert(to, found);
-        Ok(pizza)
+        let from = contents.reach(from).ok_or(ImpossibleMove::NothingThere)?;
+        let found = contents.pizzas.get(&from).cloned().ok_or(ImpossibleMove::NothingThere)?;
+        contents.insert(to, found)?;
+        contents.remove(&from).ok_or(ImpossibleMove::NothingThere)
     }
 
     /// Puts a pizza into a place, for a robot whose grippers are not part of this world.
@@ -137,9 +151,35 @@ impl World {
 
     /// Removes a pizza from the kitchen, because it was packed or thrown away.
     pub fn take_away(&self, from: &Place) -> Option<Id> {
+        self.contents().remove(from)
+    }
+
+    /// Like `take_away`, but for a robot, which can reach only the exit of a conveyor.
+    pub fn take_within_reach(&self, from: &Place) -> Option<Id> {
         let mut contents = self.contents();
-        contents.heat.remove(from);
-        contents.pizzas.remove(from).map(|found| found.pizza)
+        let from = contents.reach(from)?;
+        contents.remove(&from)
+    }
+
+    /// Gives an oven a belt, unless it already has one.
+    pub fn install_belt(&self, oven: Id, conveyor: Conveyor) {
+        self.contents().belts.entry(oven).or_insert_with(|| Belt::new(conveyor));
+    }
+
+    pub fn has_belt(&self, oven: &Id) -> bool {
+        self.contents().belts.contains_key(oven)
+    }
+
+    /// Starts or stops the belt of an oven, if it has one.
+    pub fn drive_belt(&self, oven: &Id, is_running: bool) {
+        if let Some(belt) = self.contents().belts.get_mut(oven) {
+            belt.is_running = is_running;
+        }
+    }
+
+    /// Returns the remaining travel time of the pizza in this slot of a conveyor.
+    pub fn distance_to_exit(&self, slot: &Place) -> Option<Millis> {
+        self.contents().belts.get(&slot.device)?.distance_to_exit(slot.lane)
     }
 
     /// Switches on the heat in a slot. The pizza burns unless it is removed before `burns_at`.
@@ -152,21 +192,30 @@ impl World {
         self.contents().heat.remove(slot);
     }
 
-    /// Advances time, burning any pizza left in a hot slot for too long.
+    /// Advances time: moves the belts, and burns any pizza left in a hot slot for too long.
     pub fn pass_time(&self, now: Millis) {
         let mut contents = self.contents();
-        let Contents { pizzas, heat } = &mut *contents;
-        for (slot, _) in heat.iter().filter(|(_, heat)| now >= heat.burns_at) {
-            if let Some(found) = pizzas.get_mut(slot).filter(|found| !found.is_burnt) {
+        let Contents { pizzas, heat, belts } = &mut *contents;
+        let mut burning: Vec<Place> =
+            heat.iter().filter(|(_, heat)| now >= heat.burns_at).map(|(slot, _)| slot.clone()).collect();
+        for (oven, belt) in belts {
+            let slot = |lane| Place::new(oven.clone(), lane);
+            for (slot, fallen) in belt.advance(now).into_iter().filter_map(|lane| pizzas.remove_entry(&slot(lane))) {
+                self.record_mishap(&slot, &fallen.pizza, "dropped");
+            }
+            burning.extend(belt.find_burnt().map(slot));
+        }
+        for slot in burning {
+            if let Some(found) = pizzas.get_mut(&slot).filter(|found| !found.is_burnt) {
                 found.is_burnt = true;
-                let pizza = Some(found.pizza.to_string());
-                self.record.write(DeviceFact {
-                    pizza,
-                    slot: Some(slot.lane),
-                    ..DeviceFact::new(&slot.device, "burnt")
-                });
+                self.record_mishap(&slot, &found.pizza, "burnt");
             }
         }
+    }
+
+    fn record_mishap(&self, slot: &Place, pizza: &Id, event: &str) {
+        let fact = DeviceFact::new(&slot.device, event);
+        self.record.write(DeviceFact { pizza: Some(pizza.to_string()), slot: Some(slot.lane), ..fact });
     }
 
     fn contents(&self) -> MutexGuard<'_, Contents> {

@@ -113,7 +113,7 @@ impl Session {
             return Some(CommandResult::RejectedMode);
         }
         let is_valid = self.facts.lanes.contains(&task.lane) && task.params.missing(action).is_none();
-        if !is_valid || !self.can_wait_for(task) || self.exceeds_bake_limit(task) {
+        if !is_valid || !self.can_wait_for(task) || self.exceeds_bake_limit(task) || self.assumes_other_belt(task) {
             return Some(CommandResult::RejectedInvalid);
         }
         let is_delayed = matches!(task.after, Some(After::Delay { .. }));
@@ -122,6 +122,12 @@ impl Session {
             return Some(CommandResult::RejectedBusy);
         }
         self.refusal_for_content(task, action, is_delayed)
+    }
+
+    /// Returns true if the controller takes a conveyor for a deck oven or the reverse, or assumes the wrong speed.
+    fn assumes_other_belt(&self, task: &TaskStart) -> bool {
+        task.act.known() == Some(Action::Bake)
+            && task.params.travel_ms != self.facts.conveyor.map(|belt| belt.travel_ms)
     }
 
     /// Returns true if the bake would take longer than the oven allows (rule 9).

@@ -296,7 +296,8 @@ impl Session {
     fn end(&mut self, now: Millis, attempt: &protocol::Attempt, end: End) {
         let Some(ended) = self.tasks.end(now, attempt, end) else { return };
         self.is_changed = true;
-        if self.status.holds.iter().any(|hold| hold.lane == ended.lane) {
+        // A conveyor carries its pizzas out of the heat, so they never become overdue.
+        if self.facts.conveyor.is_none() && self.status.holds.iter().any(|hold| hold.lane == ended.lane) {
             self.overdue.baked(now, &ended);
         }
     }

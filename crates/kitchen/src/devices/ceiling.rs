@@ -31,7 +31,10 @@ impl Kitchen {
 
     /// Returns true if the oven may bake this recipe.
     pub(crate) fn may_bake(&self, oven: &Device, recipe: &Recipe) -> bool {
-        let fits_oven = oven.longest_bake_ms().is_none_or(|limit| recipe.bake_ms <= limit);
+        let belt = oven.facts.conveyor;
+        let bake_ms = belt.map_or(recipe.bake_ms, |belt| belt.travel_ms);
+        let fits_oven = oven.longest_bake_ms().is_none_or(|limit| bake_ms <= limit)
+            && belt.is_none_or(|belt| belt.suits(recipe.bake_ms, recipe.transfer_ms));
         !self.errs_on_the_safe_side() || (fits_oven && self.above_ceiling(recipe).is_none())
     }
 
@@ -59,6 +62,14 @@ impl Kitchen {
         let mut ovens = self.devices.values().filter(belongs).peekable();
         if ovens.peek().is_none() || ovens.any(|oven| self.may_bake(oven, recipe)) {
             return Ok(());
+        }
+        let mut belts = self.devices.values().filter(belongs).filter_map(|d| Some((&d.id, d.facts.conveyor?)));
+        if let Some((oven, belt)) = belts.find(|(_, belt)| !belt.suits(bake_ms, recipe.transfer_ms)) {
+            let (travel_ms, transfer_ms_max) = (belt.travel_ms, belt.exit_ms / 3);
+            let what = format!(
+                "no oven can bake recipe {id}: conveyor {oven} needs bake_ms within 5% of {travel_ms}, and transfer_ms of at most {transfer_ms_max}"
+            );
+            return Err(Refusal::Invalid { what });
         }
         let longest = self.devices.values().filter(belongs).filter_map(Device::longest_bake_ms).max().unwrap_or(0);
         let what =

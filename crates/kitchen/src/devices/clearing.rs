@@ -31,7 +31,10 @@ impl Kitchen {
         for device in self.devices.values().filter(is_ours).filter(|d| d.fence == epoch) {
             for (lane, state) in &device.lanes {
                 let Some(content) = state.content else { continue };
+                // A pizza on a belt is out of reach until its bake has ended.
+                let is_travelling = device.facts.conveyor.is_some() && !state.busy.is_empty();
                 if self.is_unused(state, content)
+                    && !is_travelling
                     && state.blocked.is_none()
                     && self.is_foreign(content, &device.id, *lane)
                 {
@@ -95,8 +98,12 @@ impl Kitchen {
             let lane = able.then(|| d.free_lane()).flatten()?;
             Some(Place { device: d.id.clone(), lane })
         };
-        let gripper = self.devices.values().find_map(gripper);
-        if let Some(gripper) = gripper.filter(|_| !self.is_off_limits(&place)) {
+        let gripper = self
+            .devices
+            .values()
+            .find_map(gripper)
+            .filter(|_| self.is_reachable(&place, ms) && !self.is_off_limits(&place));
+        if let Some(gripper) = gripper {
             let params = Params { ms, oven: Some(place.clone()), ..Params::default() };
             let start = self.start(Job::Discard, vec![gripper, place], params);
             self.open_attempt(gone, start);

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::belt::Ride;
+use crate::Conveyor;
 use crate::command::Life;
 use crate::ids::{DeviceId, Epoch, InstructionId, Lane, Millis};
 use crate::recipe::SPAN_MS_MAX;
@@ -31,6 +33,9 @@ pub struct Facts {
     /// Grace period for starting tasks with an `after` condition once the device's last lease has expired.
     #[serde(default)]
     pub orphan_ms: Millis,
+    /// Belt of a conveyor oven. Since rules version 5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub conveyor: Option<Conveyor>,
 }
 
 /// Limit for `orphan_ms`, set by the device protocol.
@@ -58,6 +63,10 @@ impl Facts {
         if let Some(action) = self.foreign_action() {
             return Err(format!("says it is a {} and claims to {action}: no such device does that", self.kind));
         }
+        if self.conveyor.is_some() && self.kind != DeviceKind::Oven {
+            return Err(format!("is a {} and declares a conveyor: only an oven can have one", self.kind));
+        }
+        self.conveyor.as_ref().map_or(Ok(()), Conveyor::check)?;
         if self.lanes.is_empty() || self.lanes.len() > 16 {
             return Err(format!("names {} lanes: use 1 to 16", self.lanes.len()));
         }
@@ -160,6 +169,9 @@ pub struct LaneState {
     pub busy: BTreeSet<AttemptId>,
     /// ID of the incident blocking the lane until it is cleared by hand.
     pub blocked: Option<u64>,
+    /// On a conveyor: the progress of this lane's pizza. Since rules version 5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ride: Option<Ride>,
 }
 
 impl LaneState {
@@ -214,6 +226,9 @@ pub struct Device {
     /// Reason why the device counts as lost despite its heartbeats. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uncontrolled: Option<crate::Uncontrolled>,
+    /// On a conveyor: kitchen time from which the next pizza may be loaded. Since rules version 5.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub entry_free_at: Millis,
 }
 
 impl Device {
@@ -246,6 +261,7 @@ impl Device {
             refusals: 0,
             starts_up: false,
             uncontrolled: None,
+            entry_free_at: 0,
         }
     }
 

@@ -219,6 +219,7 @@ impl Kitchen {
         let blocked: Vec<u64> = device.lanes.values_mut().filter_map(|l| l.blocked.take()).collect();
         for lane in device.lanes.values_mut() {
             lane.content = None;
+            lane.ride = None;
         }
         for incident in blocked {
             self.close_incident(incident, "the device is gone", "", "");

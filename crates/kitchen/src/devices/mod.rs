@@ -1,5 +1,6 @@
 //! Tracks the state of each device and handles device failures.
 
+pub mod belt;
 pub mod ceiling;
 mod clearing;
 pub mod control;

@@ -19,6 +19,10 @@ impl Kitchen {
         facts.check().map_err(|why| Refusal::Invalid { what: format!("device {id} {why}") })?;
         let stays_retired =
             self.rules() >= Rules::READOPTION && self.devices.get(id).is_some_and(|d| d.standing == Standing::Retired);
+        if facts.conveyor.is_some() && self.rules() < Rules::CONVEYORS {
+            let what = format!("device {id} is a conveyor oven: upgrade all replicas first");
+            return Err(Refusal::Invalid { what });
+        }
         match self.devices.get(id) {
             Some(known) if known.facts == *facts && (known.standing != Standing::Retired || stays_retired) => {
                 Ok(Reply::Unchanged)
@@ -29,6 +33,7 @@ impl Kitchen {
             }
             Some(known) if known.standing != Standing::Retired => {
                 self.keep_zone_hold(id, &facts.zone);
+                self.handle_belt_change(id, facts.conveyor);
                 let device = self.devices.get_mut(id).expect("it was looked up above");
                 for lane in &facts.lanes {
                     device.lanes.entry(*lane).or_default();

@@ -156,7 +156,7 @@ pub fn advance(state: PizzaState, input: Input) -> Option<PizzaState> {
 pub enum Spoiled {
     /// The pizza stayed in the oven too long.
     Burnt,
-    /// A robot failed while handling the pizza.
+    /// A robot failed while handling the pizza, or did not take it from a conveyor in time.
     Dropped,
     /// A camera or a person rejected the pizza.
     JudgedBad,

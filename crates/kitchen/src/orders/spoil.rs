@@ -79,6 +79,9 @@ impl Kitchen {
     /// the attempts have ended. The new pizza can be started before that.
     pub(crate) fn discard(&mut self, id: PizzaId, reason: Spoiled, remake: bool) {
         let Some(mut pizza) = self.take_pizza(id) else { return };
+        // The exit of a conveyor is outside the heat, so a missed pizza falls instead of burning.
+        let is_on_belt = pizza.oven.as_ref().is_some_and(|slot| self.conveyor(&slot.device).is_some());
+        let reason = if is_on_belt && reason == Spoiled::Burnt { Spoiled::Dropped } else { reason };
         if pizza.state == PizzaState::Packed {
             self.meta.packed -= 1;
         }

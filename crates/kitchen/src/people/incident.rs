@@ -62,6 +62,8 @@ pub enum Question {
     },
     /// A discarded pizza is still in an oven. A person must take it out if no robot can. Since rules version 3.
     RemoveFromOven { pizza: PizzaId, place: Place },
+    /// A pizza has left a conveyor oven although no robot took it. Since rules version 5.
+    PizzaFell { device: DeviceId },
 }
 
 impl Question {
@@ -129,6 +131,11 @@ impl Question {
                     }
                 };
                 format!("{said}. The slot is blocked. Check and empty it, then decide: lane_clear")
+            }
+            Self::PizzaFell { device } => {
+                format!(
+                    "Pizzas may have fallen off conveyor {device}. Throw them away and clean up, then decide: resolved"
+                )
             }
             Self::RemoveFromOven { pizza, place } => {
                 format!(

@@ -84,6 +84,7 @@ impl Kitchen {
             | Question::EmergencyStop { .. }
             | Question::RemoveFromCounter { .. }
             | Question::SlotDisputed { .. }
+            | Question::PizzaFell { .. }
             | Question::RemoveFromOven { .. } => false,
         };
         let open: Vec<u64> = self.incidents.open().filter(|i| about(&i.question)).map(|i| i.id).collect();
@@ -157,6 +158,7 @@ impl Kitchen {
                 | Question::ObeysAnotherController { .. }
                 | Question::DevicesUncontrolled { .. }
                 | Question::AnotherCluster { .. }
+                | Question::PizzaFell { .. }
                 | Question::RemoveFromCounter { .. },
                 Decision::Resolved,
             ) => {}
@@ -208,6 +210,7 @@ impl Kitchen {
         self.unblock(place);
         if let Some(lane) = self.devices.lane_mut(place) {
             lane.content = None;
+            lane.ride = None;
         }
     }
 

@@ -39,7 +39,7 @@ impl Kitchen {
     /// Finds a new exit for a pizza whose robot is no longer available. If the pizza is not in the oven yet, the new exit must
     /// begin in the first half of its window.
     fn rescue(&self, pizza: &Pizza) -> Option<Exit> {
-        let recipe = self.recipes.get(&pizza.recipe)?;
+        let recipe = &self.recipe_in_oven(pizza)?;
         let bake_end = pizza.bake_end.unwrap_or(self.meta.now);
         let plan = self.plan();
         let offer = |(n, robot): (usize, &super::plan::Robot<'_>)| {
@@ -103,7 +103,7 @@ impl Kitchen {
     fn oven_stays(&self) -> Vec<OvenStay> {
         let inside = |p: &Pizza| {
             let waits = matches!(p.state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
-            let recipe = self.recipes.get(&p.recipe).filter(|_| waits)?;
+            let recipe = &self.recipe_in_oven(p).filter(|_| waits)?;
             let (from, exit) = (p.bake_end?.max(self.meta.now), p.exit.as_ref()?);
             let (until, span) = (p.bake_end? + last_call(recipe), exit.until - exit.from);
             Some(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms })

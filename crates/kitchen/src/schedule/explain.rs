@@ -6,6 +6,7 @@ use crate::order::Waiting;
 use crate::pizza::{Pizza, PizzaState, Place};
 use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId};
 
+use super::conveyor::{EntryWait, adapt_recipe};
 use super::plan::PassageRequest;
 
 /// The reason for the current state of a device or a pizza.
@@ -31,12 +32,25 @@ impl Kitchen {
     /// Returns one explanation for each attempt that the device is working on, or a single explanation if it is idle.
     pub fn explain_device(&self, id: &DeviceId) -> Option<Vec<Explanation>> {
         let device = self.devices.get(id)?;
-        let at_work: Vec<Explanation> =
+        let mut at_work: Vec<Explanation> =
             self.attempts.values().filter(|a| a.device == *id).map(|a| self.at_work(a)).collect();
+        at_work.splice(..0, self.explain_entry(device).filter(|_| self.may_begin(device)));
         if !at_work.is_empty() {
             return Some(at_work);
         }
         Some(vec![self.idle(device)])
+    }
+
+    /// Explains why a conveyor accepts no pizza now.
+    fn explain_entry(&self, oven: &Device) -> Option<Explanation> {
+        let id = &oven.id;
+        Some(match self.find_entry_wait(oven)? {
+            EntryWait::Stray => why("belt-blocked", format!("{id} must first be cleared of a stray object"), None),
+            EntryWait::Loading => why("entry-taken", format!("a pizza is being put on {id}"), None),
+            EntryWait::Spacing(ms) => {
+                why("spacing", format!("{id} has room for the next pizza in {}", seconds(ms)), Some(ms))
+            }
+        })
     }
 
     fn at_work(&self, attempt: &Attempt) -> Explanation {
@@ -52,7 +66,8 @@ impl Kitchen {
                 )
             }
             (_, Some(since)) => {
-                let expected = self.expected_ms(&attempt.device, id.task.job.action(), ms);
+                let is_belt = self.conveyor(&attempt.device).is_some();
+                let expected = if is_belt { ms } else { self.expected_ms(&attempt.device, id.task.job.action(), ms) };
                 let left = (since + expected).saturating_sub(now);
                 why("working", format!("has been working on {id} for {}", seconds(now - since)), Some(left))
             }
@@ -105,6 +120,9 @@ impl Kitchen {
     fn idle_before(&self, id: &DeviceId) -> Explanation {
         let waiting = self.prep_candidates();
         if waiting.is_empty() {
+            if self.has_conveyor() && self.pizzas.queue().first().is_some_and(|key| !self.has_oven_for(key.2)) {
+                return why("no-oven", "no available oven can bake the queued pizzas".to_owned(), None);
+            }
             return why("nothing-waits", "no pizzas are queued".to_owned(), None);
         }
         if !self.can_bake_and_finish() {
@@ -184,6 +202,13 @@ impl Kitchen {
                 if let Some(why) = self.why_not_begun(pizza) {
                     return why;
                 }
+                if self.has_conveyor() && !self.has_oven_for(id) {
+                    return why(
+                        "no-oven",
+                        format!("{id} is waiting: no available oven can bake {}", pizza.recipe),
+                        None,
+                    );
+                }
                 let first = self.pizzas.queue().first().is_some_and(|k| k.2 == id);
                 let text = if first { "will be started next" } else { "is queued behind more urgent pizzas" };
                 why("queued", format!("{id} {text}"), None)
@@ -204,9 +229,10 @@ impl Kitchen {
             PizzaState::Baked => {
                 let left = pizza.burn_at.map(|at| at.saturating_sub(now));
                 let is_held = pizza.oven.as_ref().is_some_and(|slot| self.is_off_limits(slot));
+                let fate = if self.ride_of(pizza).is_some() { "falls off the belt" } else { "burns" };
                 let awaited = if is_held { "its oven to be resumed" } else { "a robot" };
                 let text =
-                    format!("{id} is waiting for {awaited}, and burns in {}", left.map_or("-".to_owned(), seconds));
+                    format!("{id} is waiting for {awaited}, and {fate} in {}", left.map_or("-".to_owned(), seconds));
                 why("awaits-robot", text, left)
             }
             state => {
@@ -242,7 +268,15 @@ impl Kitchen {
             return why("no-recipe", format!("{id} has no recipe any more"), None);
         };
         let request = PassageRequest { recipe, ready_at: plan.now, load_ms: self.load_ms(pizza, recipe) };
-        let passage = plan.next_slot().and_then(|slot| plan.passage(request, slot, 0));
+        let ovens =
+            self.devices.values().filter(|d| d.is_up() && d.facts.can(Action::Bake) && self.may_bake(d, recipe));
+        let waits: Option<Vec<Explanation>> = ovens.map(|oven| self.explain_entry(oven)).collect();
+        if let Some(wait) = waits.into_iter().flatten().min_by_key(|wait| wait.changes_in_ms.unwrap_or(Millis::MAX)) {
+            return Explanation { text: format!("{id} is waiting: {}", wait.text), ..wait };
+        }
+        let slot = plan.next_slot(|slot| slot.suits(recipe));
+        let recipe = &*adapt_recipe(recipe, slot.and_then(|slot| plan.slots[slot].belt));
+        let passage = slot.and_then(|slot| plan.passage(request, slot, 0));
         let Some(passage) = passage else {
             return why("no-exit", format!("{id} is waiting: no oven or no after-oven robot is available"), None);
         };

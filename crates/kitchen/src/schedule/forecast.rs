@@ -63,7 +63,11 @@ impl Kitchen {
         let (far, near) = ahead.split_at(ahead.len().saturating_sub(PLANNED_AHEAD));
         line.delay_by_work_of(far);
         for pizza in near {
-            line.cook(self.recipes.get(&pizza.recipe)?)?;
+            let recipe = self.recipes.get(&pizza.recipe)?;
+            // A pizza that is waiting for another conveyor does not delay this order.
+            if line.plan.slots.iter().any(|slot| slot.suits(recipe)) {
+                line.cook(recipe)?;
+            }
         }
         own.iter().map(|recipe| line.cook(recipe)).try_fold(0, |latest, ready| Some(latest.max(ready?)))
     }
@@ -129,7 +133,7 @@ impl Forecast<'_> {
     /// Plans the path of a prepared pizza through an oven and its exit, and returns the time at which the pizza is done. Its
     /// before-oven robot becomes free after the load.
     fn pass(&mut self, recipe: &Recipe, ready_at: Millis) -> Option<Millis> {
-        let slot = self.plan.next_slot()?;
+        let slot = self.plan.next_slot(|slot| slot.suits(recipe))?;
         let passage = self.plan.passage(PassageRequest { recipe, ready_at, load_ms: recipe.transfer_ms }, slot, 0)?;
         self.plan.book(slot, recipe, &passage);
         let free_at = passage.load_at + recipe.transfer_ms;

@@ -101,7 +101,22 @@ impl Kitchen {
 
     /// Builds a plan `Slot` for this oven.
     pub(super) fn plan_slot(&self, oven: &DeviceId, free_at: Millis) -> Slot<'_> {
-        Slot { bake: self.learned(oven, Action::Bake), pace: Pacing::Mean, free_at }
+        let belt = self.conveyor(oven);
+        // A belt's speed is fixed, so the pace of other ovens must not be applied to it.
+        let bake = self.learned(oven, Action::Bake).filter(|_| belt.is_none());
+        Slot { bake, pace: Pacing::Mean, free_at, belt, lanes: 1 }
+    }
+
+    /// Combines the slots of a conveyor into one for its entry. Returns None while the belt must be cleared.
+    fn plan_entry(&self, oven: &Device, slots: &[Slot<'_>]) -> Option<Slot<'_>> {
+        let belt = oven.facts.conveyor.filter(|_| !self.carries_stray(oven))?;
+        let loaded_at = |pizza: &Pizza| {
+            pizza.oven.as_ref().filter(|slot| slot.device == oven.id && pizza.state == PizzaState::Loading)?;
+            Some((pizza.since + self.recipes.get(&pizza.recipe)?.transfer_ms).max(self.meta.now))
+        };
+        let spaced_at = self.active_pizzas().find_map(loaded_at).map_or(oven.entry_free_at, |at| at + belt.spacing_ms);
+        let free_at = slots.iter().map(|slot| slot.free_at).min()?.max(spaced_at);
+        Some(Slot { lanes: slots.len() as u64, ..self.plan_slot(&oven.id, free_at) })
     }
 
     fn plan_slots(&self, pace: Pacing) -> Vec<Slot<'_>> {
@@ -110,7 +125,7 @@ impl Kitchen {
             self.active_pizzas().filter_map(|p| Some((p.oven.as_ref()?, p))).collect();
         let mut slots = Vec::new();
         for oven in self.devices.values().filter(|d| d.is_up() && d.facts.can(Action::Bake)) {
-            let bake = self.learned(&oven.id, Action::Bake);
+            let (bake, first) = (self.learned(&oven.id, Action::Bake), slots.len());
             for (lane, state) in oven.lanes.iter().filter(|(_, l)| l.blocked.is_none()) {
                 let place = Place { device: oven.id.clone(), lane: *lane };
                 let free_at = match inside.get(&place) {
@@ -118,7 +133,11 @@ impl Kitchen {
                     None if state.is_free() => now,
                     None => now + CLEARING_MS,
                 };
-                slots.push(Slot { bake, pace, free_at });
+                slots.push(Slot { bake, pace, free_at, belt: None, lanes: 1 });
+            }
+            if oven.facts.conveyor.is_some() {
+                let lanes = slots.split_off(first);
+                slots.extend(self.plan_entry(oven, &lanes));
             }
         }
         slots

@@ -3,7 +3,7 @@
 
 use crate::Kitchen;
 use crate::attempt::AttemptState;
-use crate::ids::{Millis, PizzaId};
+use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::outbox::{After, Params};
 use crate::pizza::{Custody, Exit, Input, Pizza, PizzaState, Place, Spoiled};
 use crate::recipe::Recipe;
@@ -11,6 +11,7 @@ use crate::report::Job;
 use crate::{Action, Device};
 
 use super::choose::cost;
+use super::conveyor::adapt_recipe;
 use super::plan::{PassageRequest, Plan};
 
 /// A pizza that can go into an oven now, with its reservations.
@@ -27,6 +28,7 @@ impl Kitchen {
     pub(super) fn open_loads(&mut self) {
         for pizza in self.in_state(PizzaState::Loading) {
             let (Some(slot), Custody::On(gripper)) = (pizza.oven.clone(), pizza.custody.clone()) else { continue };
+            let is_obstructed = self.devices.get(&slot.device).is_some_and(|oven| self.carries_stray(oven));
             if let Some(load) = self.attempts.latest(pizza.id, Job::Load) {
                 // The exit robot is unavailable and has no replacement. Cancel the load if it has not started.
                 if pizza.exit.is_none() && load.started_at.is_none() {
@@ -39,7 +41,8 @@ impl Kitchen {
                 None => self.abandon_bake(pizza.id),
                 // The oven is lost, so the bake can't be cancelled, and no other oven may bake this pizza.
                 Some((AttemptState::Unknown, _)) => self.discard(pizza.id, Spoiled::BakeFailed, true),
-                Some((AttemptState::Accepted, false)) if pizza.exit.is_none() || self.is_off_limits(&slot) => {
+                Some((AttemptState::Accepted, false)) if pizza.exit.is_none() => self.abandon_bake(pizza.id),
+                Some((AttemptState::Accepted, false)) if is_obstructed || self.is_off_limits(&slot) => {
                     self.abandon_bake(pizza.id)
                 }
                 Some((AttemptState::Accepted, false)) if self.lane_is_ready(&gripper, pizza.id) => {
@@ -53,6 +56,7 @@ impl Kitchen {
     fn open_load(&mut self, pizza: &Pizza, gripper: Place, slot: Place) {
         let Some(recipe) = self.recipe_of(pizza) else { return };
         let params = Params { ms: recipe.transfer_ms, oven: Some(slot.clone()), ..Params::default() };
+        self.begin_ride(&slot);
         let start = self.start(Job::Load, vec![gripper, slot], params);
         self.open_attempt(pizza.id, start);
     }
@@ -60,12 +64,21 @@ impl Kitchen {
     /// Reserves free slots for prepared pizzas, starting with the pizza that has the lowest cost.
     pub(super) fn reserve_slots(&mut self) {
         let mut ready = self.ready_to_load();
+        let mut tried = Vec::new();
         while !ready.is_empty() {
-            let Some(slot) = self.free_slot(&ready) else { return };
+            let Some(slot) = self.free_slot(&ready, &tried) else { return self.replan_after_spacing() };
+            let oven = slot.device.clone();
             match self.best_entry(&ready, slot) {
                 Ok(entry) => {
                     ready.retain(|p| p.id != entry.pizza.id);
                     self.reserve(entry);
+                }
+                // Conveyors differ in their recipes and windows, so another oven may be able to take a pizza now.
+                Err(later_ms) if self.has_conveyor() => {
+                    tried.push(oven);
+                    if let Some(ms) = later_ms {
+                        self.replan_in(ms);
+                    }
                 }
                 Err(None) => return,
                 Err(Some(later_ms)) => return self.replan_in(later_ms),
@@ -91,6 +104,7 @@ impl Kitchen {
         let mut soonest: Option<Millis> = None;
         for pizza in ready {
             let Some(recipe) = self.recipes.get(&pizza.recipe).filter(|r| self.may_bake_in(&slot, r)) else { continue };
+            let recipe = &*adapt_recipe(recipe, self.conveyor(&slot.device));
             let request = PassageRequest { recipe, ready_at: plan.now, load_ms: self.load_ms(pizza, recipe) };
             let Some(passage) = plan.passage(request, 0, shortest) else {
                 return Err(Some(self.settings().verdict_wait_ms));
@@ -146,6 +160,7 @@ impl Kitchen {
             ms: recipe.bake_ms,
             program: Some(recipe.oven_program.clone()),
             window_ms: Some(recipe.window_ms),
+            travel_ms: self.conveyor(&slot.device).map(|belt| belt.travel_ms),
             ..Params::default()
         };
         let mut start = self.start(Job::Bake, vec![slot.clone()], params);
@@ -172,15 +187,15 @@ impl Kitchen {
         self.devices.get(&slot.device).is_some_and(|oven| self.may_bake(oven, recipe))
     }
 
-    /// Returns a free slot in which one of these pizzas may be baked.
-    fn free_slot(&self, ready: &[Pizza]) -> Option<Place> {
+    /// Returns a free slot in which one of these pizzas may be baked. Skips the ovens in `tried`.
+    fn free_slot(&self, ready: &[Pizza], tried: &[DeviceId]) -> Option<Place> {
         let slot = |d: &Device| {
             let suits = |p: &Pizza| self.recipes.get(&p.recipe).is_none_or(|recipe| self.may_bake(d, recipe));
             let able = self.may_begin(d) && d.facts.can(Action::Bake) && ready.iter().any(suits);
             let lane = able.then(|| d.free_lane()).flatten()?;
             Some(Place { device: d.id.clone(), lane })
         };
-        self.devices.values().find_map(slot)
+        self.devices.values().filter(|d| !tried.contains(&d.id) && self.find_entry_wait(d).is_none()).find_map(slot)
     }
 }
 

@@ -11,11 +11,13 @@
 //! - `prep`, `load`, `unload`, `timed_unload`, `shelve`: start the steps
 //! - `exits`: reservations, their replacement, and the check for the loss of a robot
 //! - `off_limits`: ovens and shelves that robots must not reach into
+//! - `conveyor`: when the entry and the exit of a belt may be used
 //! - `limit`: the highest possible rate
 //! - `forecast`: quotes for new orders
 //! - `explain`: the reasons why devices and pizzas are waiting
 
 mod choose;
+mod conveyor;
 mod exits;
 pub mod explain;
 pub mod forecast;
@@ -58,6 +60,7 @@ impl Kitchen {
         if self.meta.in_charge.is_some() {
             // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
             self.remake_missing_pizzas();
+            self.report_fallen_pizzas();
             self.pass_gates();
             self.cancel_off_limits_transfers();
             // Replace lost exits before anything is loaded: no pizza goes into an oven without one.

@@ -3,6 +3,8 @@
 //! A plan is built from the state for each decision and then dropped. It allows for the observed variation in timing: a robot is
 //! also reserved for some time before and after the exit, in case the pizza is early or late.
 
+use super::conveyor::adapt_recipe;
+use crate::Conveyor;
 use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::learned::{Learned, Pace};
 use crate::pizza::Exit;
@@ -27,13 +29,23 @@ pub(super) struct Robot<'k> {
     pub spans: Vec<Span>,
 }
 
-/// An oven slot.
+/// An oven slot, or the entry of a conveyor.
 #[derive(Clone)]
 pub(super) struct Slot<'k> {
     pub bake: Option<&'k Learned>,
     pub pace: Pacing,
     /// Earliest time at which a pizza can be loaded.
     pub free_at: Millis,
+    pub belt: Option<Conveyor>,
+    /// Number of lanes that share this entry.
+    pub lanes: u64,
+}
+
+impl Slot<'_> {
+    /// Returns false if this is a conveyor that can't bake the recipe.
+    pub fn suits(&self, recipe: &Recipe) -> bool {
+        self.belt.is_none_or(|belt| belt.suits(recipe.bake_ms, recipe.transfer_ms))
+    }
 }
 
 /// Projected availability of after-oven robots and oven slots.
@@ -155,14 +167,15 @@ impl<'k> Robot<'k> {
 }
 
 impl<'k> Plan<'k> {
-    /// Returns the slot that becomes free first.
-    pub fn next_slot(&self) -> Option<usize> {
-        (0..self.slots.len()).min_by_key(|n| self.slots[*n].free_at)
+    /// Returns the slot that becomes free first, among those that are suitable.
+    pub fn next_slot(&self, is_suitable: impl Fn(&Slot<'_>) -> bool) -> Option<usize> {
+        (0..self.slots.len()).filter(|n| is_suitable(&self.slots[*n])).min_by_key(|n| self.slots[*n].free_at)
     }
 
     /// Plans the path of a pizza that is loaded into this slot as soon as possible. Returns None if there are no robots.
     pub fn passage(&self, request: PassageRequest<'_>, slot: usize, shortest_exit: Millis) -> Option<Passage> {
         let slot = &self.slots[slot];
+        let request = PassageRequest { recipe: &adapt_recipe(request.recipe, slot.belt), ..request };
         let bake = slot.pace.learned(slot.bake, &request.recipe.id);
         let (bake_ms, early) = (bake.mean_ms(request.recipe.bake_ms), margin(bake.spread_ms(request.recipe.bake_ms)));
         let wanted_at = request.ready_at.max(slot.free_at);
@@ -176,7 +189,10 @@ impl<'k> Plan<'k> {
         };
         let (out_at, scraps_ms, robot, done_at, taken) = self.robots.iter().enumerate().map(offer).min()?;
         // Delay the load if the pizza would otherwise wait in the oven for too long.
-        let later = (out_at - baked_at).saturating_sub(planned_wait(request.recipe));
+        // On a belt, slow robots leave less time than the recipe suggests.
+        let transfers_ms = request.load_ms + self.robots[robot].unload_ms(request.recipe);
+        let spare_ms = slot.belt.map_or(Millis::MAX, |belt| belt.exit_ms.saturating_sub(transfers_ms));
+        let later = (out_at - baked_at).saturating_sub(planned_wait(request.recipe).min(spare_ms / 2));
         let load_at = wanted_at + later;
         let idle_ms = wanted_at - slot.free_at;
         Some(Passage {
@@ -196,7 +212,14 @@ impl<'k> Plan<'k> {
     pub fn book(&mut self, slot: usize, recipe: &Recipe, passage: &Passage) {
         let robot = &mut self.robots[passage.robot];
         robot.reserve(passage.taken);
-        self.slots[slot].free_at = passage.out_at + robot.unload_ms(recipe);
+        let (slot, left_at) = (&mut self.slots[slot], passage.out_at + robot.unload_ms(recipe));
+        slot.free_at = match slot.belt {
+            None => left_at,
+            Some(belt) => {
+                let lane_interval_ms = (left_at - passage.load_at) / slot.lanes;
+                passage.load_at + lane_interval_ms.max(recipe.transfer_ms + belt.spacing_ms)
+            }
+        };
     }
 }
 

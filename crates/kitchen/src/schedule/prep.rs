@@ -85,7 +85,7 @@ impl Kitchen {
         }
         ready.sort_by_key(|(at, pizza, _)| (*at, pizza.id));
         for (ready_at, pizza, recipe) in ready {
-            let Some(slot) = plan.next_slot() else { return };
+            let Some(slot) = plan.next_slot(|slot| slot.suits(recipe)) else { continue };
             let request = PassageRequest { recipe, ready_at, load_ms: self.load_ms(pizza, recipe) };
             let Some(passage) = plan.passage(request, slot, 0) else { return };
             plan.book(slot, recipe, &passage);
@@ -103,21 +103,29 @@ impl Kitchen {
     }
 
     /// Returns true if at least one oven is allowed to bake this pizza. The pizza is not started without one.
-    fn has_oven_for(&self, id: PizzaId) -> bool {
+    pub(super) fn has_oven_for(&self, id: PizzaId) -> bool {
         let recipe = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe));
-        let mut ovens = self.devices.values().filter(|d| d.facts.can(Action::Bake));
+        // Conveyors can't replace other ovens. A pizza whose ovens are all unavailable must not hold up the queue.
+        let is_usable = |d: &Device| (d.is_up() && !self.carries_stray(d)) || !self.has_conveyor();
+        let mut ovens = self.devices.values().filter(|d| d.facts.can(Action::Bake) && is_usable(d));
         !self.errs_on_the_safe_side() || recipe.is_some_and(|recipe| ovens.any(|oven| self.may_bake(oven, recipe)))
     }
 
+    /// Returns the earliest slot that can take one of the waiting pizzas.
+    fn next_slot_for(&self, plan: &Plan<'_>, waiting: &[&Pizza]) -> Option<usize> {
+        let recipes = || waiting.iter().filter_map(|pizza| self.recipes.get(&pizza.recipe));
+        plan.next_slot(|slot| slot.belt.is_none() || recipes().any(|recipe| slot.suits(recipe)))
+    }
+
     pub(super) fn next_choice(&self, plan: &Plan<'_>, waiting: &[&Pizza], robots: &[Place]) -> Option<Choice> {
-        let slot = plan.next_slot()?;
+        let slot = self.next_slot_for(plan, waiting)?;
         let shortest = self.shortest_exit(plan, waiting.iter().copied());
         let most_urgent = queue_key(waiting.first()?).1;
         let mut passages: Vec<(&Recipe, usize, Passage, Millis)> = Vec::new();
         let mut best: Option<(u64, Choice)> = None;
         for pizza in waiting {
             let robot = robots.iter().position(|r| !pizza.failed_on.contains(&r.device)).unwrap_or(0);
-            let Some(recipe) = self.recipes.get(&pizza.recipe) else { continue };
+            let Some(recipe) = self.recipes.get(&pizza.recipe).filter(|r| plan.slots[slot].suits(r)) else { continue };
             // Pizzas with the same recipe on the same robot have the same passage.
             let known = passages.iter().find(|(r, n, ..)| std::ptr::eq(*r, recipe) && *n == robot);
             let (passage, begin_in) = match known {
@@ -144,7 +152,7 @@ impl Kitchen {
     /// Returns how long the robots can stay idle and still prepare the slowest pizza before the next slot is free. Returns None
     /// if a pizza may be needed now.
     fn idle_until_needed(&self, plan: &Plan<'_>, waiting: &[&Pizza], robots: &[Place]) -> Option<Millis> {
-        let free_at = plan.slots[plan.next_slot()?].free_at;
+        let free_at = plan.slots[self.next_slot_for(plan, waiting)?].free_at;
         let slowest = waiting.iter().filter_map(|p| self.recipes.get(&p.recipe)).max_by_key(|r| r.prep_ms)?;
         let p90_ms = robots.iter().map(|r| self.prep_ms(slowest, &r.device).1).max()?;
         Some(free_at.saturating_sub(plan.now + p90_ms + AHEAD_MS)).filter(|ms| *ms > 0)

@@ -33,7 +33,7 @@ impl Kitchen {
                 && p.exit.as_ref().is_none_or(|e| e.device == *robot)
         };
         self.active_pizzas().filter(|p| p.id != pizza.id && waits_for_it(p)).any(|p| {
-            let window_ms = self.recipes.get(&p.recipe).map_or(0, |r| r.window_ms);
+            let window_ms = self.recipe_in_oven(p).map_or(0, |r| r.window_ms);
             let burns_at = p.bake_end.map_or(Millis::MAX, |end| end + window_ms);
             now + finish_ms > burns_at && now + recipe.transfer_ms <= burns_at
         })

@@ -56,6 +56,9 @@ impl Kitchen {
     /// meantime. If all free robots are needed, returns one of them anyway, because a baked pizza burns sooner than one that is
     /// still baking.
     pub(super) fn unloader(&self, pizza: &Pizza, recipe: &Recipe) -> Option<Place> {
+        if pizza.oven.as_ref().is_some_and(|slot| !self.is_reachable(slot, recipe.transfer_ms / 2)) {
+            return None;
+        }
         let gripper = |d: &Device| {
             let able = self.may_begin(d) && d.facts.can(Action::Unload);
             let lane = able.then(|| d.free_lane()).flatten()?;
@@ -79,7 +82,7 @@ impl Kitchen {
         self.active_pizzas().filter(|p| p.id != pizza.id).any(|p| {
             let waits = matches!(p.state, PizzaState::Baking | PizzaState::Baked);
             let by_it = p.exit.as_ref().is_some_and(|e| e.device == *robot);
-            let window_ms = self.recipes.get(&p.recipe).map_or(0, |r| r.window_ms);
+            let window_ms = self.recipe_in_oven(p).map_or(0, |r| r.window_ms);
             waits && by_it && p.bake_end.is_some_and(|end| done_at > end + window_ms / 2)
         })
     }

@@ -16,7 +16,7 @@ pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 pub const DEAR: &str = "derived indexes follow the rows";
 
 /// All invariants with their names.
-pub const ALL: [(&str, Invariant); 12] = [
+pub const ALL: [(&str, Invariant); 14] = [
     ("a pizza has at most one custodian", one_custodian),
     ("a lane has at most one pizza", one_pizza_per_lane),
     ("a step has at most one unfenced attempt", one_attempt_per_step),
@@ -24,6 +24,8 @@ pub const ALL: [(&str, Invariant); 12] = [
     ("an item has exactly one open pizza, the present generation", one_pizza_per_item),
     ("nothing is loaded without a reserved exit", exit_before_entry),
     ("nothing that stayed in its oven too long goes to a guest", no_burnt_pizza_continues),
+    ("at most one robot works at each end of a conveyor", one_robot_per_belt_end),
+    ("pizzas on a conveyor keep their distance", rides_are_spaced),
     ("blocked lanes and open attempts agree", lanes_and_attempts_agree),
     ("the outbox instructs only what is open", outbox_is_live),
     (DEAR, indexes_match_rows),
@@ -132,6 +134,31 @@ fn no_burnt_pizza_continues(k: &Kitchen) -> Result<(), String> {
         Some(pizza) => Err(format!("{} left its oven too late and is {:?}", pizza.id, pizza.state)),
         None => Ok(()),
     }
+}
+
+fn one_robot_per_belt_end(k: &Kitchen) -> Result<(), String> {
+    let mut seen = BTreeMap::new();
+    for attempt in k.attempts.values() {
+        let Some(slot) = attempt.touches.get(1).filter(|slot| k.lane(slot).is_some_and(|l| l.ride.is_some())) else {
+            continue;
+        };
+        if let Some(other) = seen.insert((&slot.device, attempt.id.task.job == Job::Load), attempt.id) {
+            return Err(format!("{other} and {} are at the same end of {}", attempt.id, slot.device));
+        }
+    }
+    Ok(())
+}
+
+fn rides_are_spaced(k: &Kitchen) -> Result<(), String> {
+    for oven in k.devices.values() {
+        let Some(belt) = oven.facts.conveyor else { continue };
+        let mut falls: Vec<_> = oven.lanes.values().filter_map(|lane| Some(lane.ride?.falls_at)).collect();
+        falls.sort_unstable();
+        if falls.windows(2).any(|pair| pair[1] - pair[0] < belt.spacing_ms) {
+            return Err(format!("the pizzas on {} fall at {falls:?}", oven.id));
+        }
+    }
+    Ok(())
 }
 
 fn lanes_and_attempts_agree(k: &Kitchen) -> Result<(), String> {

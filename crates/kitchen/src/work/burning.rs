@@ -82,7 +82,8 @@ impl Kitchen {
             None => pizza.and_then(|p| p.bake_end).map_or(now, |planned| planned.min(now)),
         };
         let instructed = ended.or_else(|| self.attempts.latest(id, Job::Bake)).and_then(|bake| bake.window_ms);
-        (end, end + instructed.unwrap_or(by_recipe))
+        let falls_at = pizza.and_then(|p| self.ride_of(p)).map_or(Millis::MAX, |ride| ride.falls_at);
+        (end, falls_at.min(end + instructed.unwrap_or(by_recipe)))
     }
 
     /// Returns the deadline for the oven to report the end of a bake. After that, the kitchen assumes that the bake has ended.
@@ -115,7 +116,8 @@ impl Kitchen {
 
     /// Records which pizzas have left an oven, according to its latest report.
     pub(crate) fn note_emptied_slots(&mut self, oven: &DeviceId) {
-        if !self.errs_on_the_safe_side() {
+        // An empty slot on a belt does not prove that the robot has this pizza. A late robot may take the next one.
+        if !self.errs_on_the_safe_side() || self.conveyor(oven).is_some() {
             return;
         }
         for id in self.ids_in(&[PizzaState::Unloading]) {

@@ -101,6 +101,8 @@ impl Kitchen {
         }
         let is_inside = matches!(pizza.state, PizzaState::Baking | PizzaState::Baked | PizzaState::Unloading)
             && pizza.left_oven_at.is_none();
+        // For a pizza on a belt, `clear_lanes` makes the request once the bake has ended.
+        let is_inside = is_inside && (pizza.state != PizzaState::Baking || self.ride_of(pizza).is_none());
         if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && self.holds(slot, pizza.id)) {
             self.request_removal(pizza.id, slot);
         }
@@ -137,8 +139,15 @@ impl Kitchen {
         }
     }
 
-    /// Tells an oven to switch off the heat of a slot, unless that instruction is already in the outbox.
+    /// Switches off the heat of a slot, except on a conveyor, where that would spoil the other pizzas.
     fn cut_heat(&mut self, slot: &Place) {
+        if self.conveyor(&slot.device).is_none() {
+            self.send_heat_off(slot);
+        }
+    }
+
+    /// Tells an oven to switch off the heat of a slot, unless that instruction is already in the outbox.
+    fn send_heat_off(&mut self, slot: &Place) {
         let op = Op::HeatOff(slot.lane);
         if !self.outbox.contains_op(&slot.device, &op) {
             self.instruct(&slot.device, op, HEAT_OFF_TTL_MS);
@@ -150,7 +159,7 @@ impl Kitchen {
     pub(crate) fn cut_all_heat(&mut self, oven: &DeviceId) {
         let lanes: Vec<Lane> = self.devices.get(oven).map(|d| d.lanes.keys().copied().collect()).unwrap_or_default();
         for lane in lanes {
-            self.cut_heat(&Place { device: oven.clone(), lane });
+            self.send_heat_off(&Place { device: oven.clone(), lane });
         }
     }
 

@@ -83,6 +83,9 @@ pub struct Params {
     /// Bake: how long the pizza may stay in the oven afterwards.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
+    /// Bake on a conveyor: the travel time of the belt. Since rules version 5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub travel_ms: Option<Millis>,
     /// Load, unload, discard: the oven and its slot. An unload can also name a shelf.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oven: Option<Place>,

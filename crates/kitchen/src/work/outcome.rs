@@ -43,6 +43,9 @@ impl Kitchen {
         let Some(attempt) = self.attempts.get(&id) else { return };
         let (slot, bake_ms) = (attempt.lane().clone(), attempt.typ_ms);
         let began_at = attempt.times.and_then(|times| times.began_at).unwrap_or(now);
+        if first {
+            self.restart_spacing(&slot.device);
+        }
         let Some(pizza) = self.pizzas.get_mut(&pizza_id) else { return };
         if first || pizza.unmeasured {
             pizza.bake_end = Some(began_at + bake_ms);
@@ -76,6 +79,7 @@ impl Kitchen {
             Outcome::Failed(code) => self.claim_of(&attempt, code),
             Outcome::Succeeded(_) | Outcome::NotStarted(_) | Outcome::Vanished(_) => None,
         };
+        self.update_belt(&attempt, outcome);
         self.mark_lanes_empty(&attempt, outcome);
         if self.pizzas.contains(&id.task.pizza) {
             self.continue_pizza(&attempt, outcome);
@@ -156,6 +160,7 @@ impl Kitchen {
             }
             Outcome::Failed(code) if code == "CANCELLED" => {}
             Outcome::Failed(code) if self.claim_of(attempt, code).is_some() => {}
+            Outcome::Failed(code) if self.found_exit_empty(attempt, code) => {}
             Outcome::Failed(code) => {
                 let what = format!("{} {code}", attempt.id);
                 // If the inspection itself failed, the pizza is not at fault.

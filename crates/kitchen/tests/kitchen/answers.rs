@@ -50,6 +50,7 @@ impl Line {
             Question::TwinDevices { .. }
             | Question::ObeysAnotherController { .. }
             | Question::DevicesUncontrolled { .. }
+            | Question::PizzaFell { .. }
             | Question::AnotherCluster { .. } => Decision::Resolved,
         }
     }

@@ -9,6 +9,7 @@ mod audit;
 mod backend;
 mod chaos;
 mod clusters;
+mod conveyors;
 mod devices;
 mod drive;
 mod food_safety;

@@ -101,6 +101,7 @@ impl ModelDevice {
             lanes: (0..lanes).collect(),
             actions: actions_of(kind).iter().map(action).collect(),
             stages: Vec::new(),
+            conveyor: None,
             heartbeat_ms: 1_000,
             orphan_ms: 10_000,
         };

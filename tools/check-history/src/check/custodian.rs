@@ -37,7 +37,7 @@ impl World {
             ("placed", Some(slot)) => self.move_pizza(line, pizza, &gripper, slot),
             ("picked", Some(slot)) => self.move_pizza(line, pizza, &slot, gripper),
             ("shelved", Some(slot)) => self.move_pizza(line, pizza, &gripper, slot),
-            ("packed" | "discarded" | "cleared", _) => {
+            ("packed" | "discarded" | "cleared" | "dropped", _) => {
                 self.places.remove(pizza);
                 Ok(())
             }

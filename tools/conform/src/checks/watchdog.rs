@@ -62,6 +62,9 @@ pub(super) async fn pizza_left_in_oven_is_overdue(bench: &mut Bench) -> Result<(
     if !bench.is_oven() {
         return skip("this device is not an oven");
     }
+    if bench.facts().conveyor.is_some() {
+        return skip("this oven is a conveyor");
+    }
     let mut task = bench.task(SHORT_MS);
     task.params.window_ms = Some(MAX_MS);
     bench.run_task(&task).await?;

@@ -34,7 +34,7 @@ fn start_device(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     let zone = Some("line-a".parse().unwrap());
     let id: DeviceId = "device1".parse().unwrap();
     let (lanes, stages, faults) = (vec![0], vec![], Faults::default());
-    line.devices = vec![DeviceLine { id, kind, lanes, stages, zone, key: None, faults }];
+    line.devices = vec![DeviceLine { id, kind, lanes, stages, conveyor: None, zone, key: None, faults }];
     line::start(line, CancellationToken::new()).unwrap()
 }
 

@@ -98,6 +98,7 @@ impl Simulation {
             self.world.pass_time(self.now);
             self.world.cool(&Place::new(id.clone(), lane));
         }
+        self.world.drive_belt(&id, false);
         self.trace.note(|| format!("{} has no power", self.devices[device].id));
         self.devices[device].connection = None;
         // Check the record first, because the device may have started a task at the same moment.

@@ -10,6 +10,7 @@ mod bus;
 mod chance;
 mod checks;
 mod clock;
+mod conveyors;
 mod deadlines;
 mod device;
 mod ears;

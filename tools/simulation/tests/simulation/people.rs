@@ -152,6 +152,7 @@ impl Simulation {
             Question::ObeysAnotherController { .. }
             | Question::DevicesUncontrolled { .. }
             | Question::AnotherCluster { .. }
+            | Question::PizzaFell { .. }
             | Question::RemoveFromCounter { .. } => Decision::Resolved,
         }
     }

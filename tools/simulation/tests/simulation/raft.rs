@@ -22,6 +22,7 @@ pub const QUORUM_LEASE_MS: Millis = 150;
 
 /// Purpose of a proposal. It determines how the reply is handled.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "most proposals are reports")]
 pub enum Purpose {
     /// Take charge.
     Charge,

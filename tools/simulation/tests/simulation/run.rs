@@ -62,7 +62,7 @@ pub struct Simulation {
     pub checks: Checks,
     pub seen: Seen,
     pub trace: Trace,
-    failure: Option<String>,
+    pub failure: Option<String>,
     saved_at: Millis,
 }
 
@@ -199,7 +199,12 @@ impl Simulation {
     }
 
     pub fn run_to_end(&mut self) {
-        while self.failure.is_none() {
+        self.run_until(Millis::MAX);
+    }
+
+    /// Runs until this virtual time, unless the run ends earlier.
+    pub fn run_until(&mut self, until: Millis) {
+        while self.failure.is_none() && self.now < until {
             let Some((at, event)) = self.agenda.next() else { break };
             self.now = at;
             self.trace.now = at;

@@ -4,7 +4,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_kitchen::device::{LaneState, Quarantine, Recovery};
-use brigade_kitchen::{Content, Device, HoldTarget, Kitchen, Lane, Millis};
+use brigade_kitchen::{Content, Conveyor, Device, HoldTarget, Kitchen, Lane, Millis};
 
 use super::hold::HoldView;
 use super::time::until;
@@ -59,6 +59,8 @@ pub struct DeviceView {
     pub actions: Vec<&'static str>,
     /// Lanes, each of which holds one pizza: a robot's grippers, an oven's slots or a camera's views.
     pub lanes: Vec<LaneView>,
+    /// Belt of a conveyor oven. Null for all other devices.
+    pub conveyor: Option<ConveyorView>,
     /// Boot ID as 16 hex digits. The device chooses a new random ID each time it starts.
     pub boot: Option<String>,
     /// Highest epoch that the device has seen. It refuses instructions with a lower epoch.
@@ -74,6 +76,17 @@ pub struct DeviceView {
     /// Progress of the device's recovery after a failure or restart. READY means that the recovery is complete.
     #[schema(value_type = RecoveryWord)]
     pub recovery: &'static str,
+}
+
+/// The belt of a conveyor oven.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ConveyorView {
+    /// Milliseconds from the entry to the exit. The oven bakes only recipes whose `bake_ms` is within 5% of this time.
+    pub travel_ms: u64,
+    /// Minimum milliseconds between two pizzas.
+    pub spacing_ms: u64,
+    /// Milliseconds for which a pizza stays within reach at the exit.
+    pub exit_ms: u64,
 }
 
 /// A quarantine: a period in which a device gets no work because it has failed too often.
@@ -97,6 +110,9 @@ pub struct LaneView {
     pub attempts: Vec<String>,
     /// ID of the incident that asks an operator to clear the lane, if any.
     pub incident: Option<u64>,
+    /// On a conveyor: milliseconds until the pizza can fall off the belt. Absent if its position is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub falls_in_ms: Option<i64>,
 }
 
 impl DeviceView {
@@ -119,7 +135,8 @@ impl DeviceView {
             estop: device.estop,
             errors: device.errors.clone(),
             actions: device.facts.actions.iter().map(|a| a.action.as_str()).collect(),
-            lanes: device.lanes.iter().map(|(lane, state)| LaneView::of(*lane, state)).collect(),
+            lanes: device.lanes.iter().map(|(lane, state)| LaneView::of(*lane, state, now)).collect(),
+            conveyor: device.facts.conveyor.map(ConveyorView::of),
             boot: device.boot.map(|boot| format!("{boot:016x}")),
             fence: device.fence.0,
             failures_recent: device.failures.len(),
@@ -136,6 +153,12 @@ impl DeviceView {
     }
 }
 
+impl ConveyorView {
+    fn of(Conveyor { travel_ms, spacing_ms, exit_ms }: Conveyor) -> Self {
+        Self { travel_ms, spacing_ms, exit_ms }
+    }
+}
+
 impl QuarantineView {
     fn of(quarantine: Quarantine, number: u32, now: Millis) -> Self {
         Self { ends_in_ms: quarantine.until.map(|at| until(at, now)), number }
@@ -143,12 +166,13 @@ impl QuarantineView {
 }
 
 impl LaneView {
-    fn of(lane: Lane, state: &LaneState) -> Self {
+    fn of(lane: Lane, state: &LaneState, now: Millis) -> Self {
         let content = state.content.map(|content| match content {
             Content::Unknown => "unknown".to_owned(),
             Content::Pizza(pizza) => pizza.to_string(),
         });
         let attempts = state.busy.iter().map(ToString::to_string).collect();
-        Self { lane, content, attempts, incident: state.blocked }
+        let falls_in_ms = state.ride.filter(|ride| !ride.is_interrupted).map(|ride| until(ride.falls_at, now));
+        Self { lane, content, attempts, incident: state.blocked, falls_in_ms }
     }
 }

@@ -109,6 +109,7 @@ impl IncidentView {
             }
             Question::TwinDevices { device }
             | Question::ObeysAnotherController { device, .. }
+            | Question::PizzaFell { device }
             | Question::EmergencyStop { device, .. } => self.device = Some(device.to_string()),
             Question::DevicesUncontrolled { devices, .. } => {
                 self.devices = devices.iter().map(ToString::to_string).collect()
@@ -136,6 +137,7 @@ fn kind(question: &Question) -> (&'static str, &'static [&'static str]) {
         Question::RemoveFromCounter { .. } => ("remove_from_counter", &["resolved"]),
         Question::SlotDisputed { .. } => ("slot_disputed", &["lane_clear"]),
         Question::RemoveFromOven { .. } => ("remove_from_oven", &["lane_clear"]),
+        Question::PizzaFell { .. } => ("pizza_fell", &["resolved"]),
     }
 }
 

@@ -80,7 +80,7 @@ words! {
     /// Limiting factor of the kitchen's production.
     BottleneckWord: "prep" "ovens" "finish" "the longest pizza";
     /// Kind of incident.
-    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven";
+    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell";
     /// Capacity reserved in case a robot fails: none (off), enough to take all pizzas out of the ovens (shelf), or also enough to pack them (strict).
     NMinusOneWord: "off" "shelf" "strict";
     /// Role of a replica in the Raft cluster.

@@ -122,6 +122,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::ObeysAnotherController { .. }
         | Question::DevicesUncontrolled { .. }
         | Question::AnotherCluster { .. }
+        | Question::PizzaFell { .. }
         | Question::EmergencyStop { .. } => false,
     }
 }
@@ -246,6 +247,7 @@ fn incident(incident: &Incident) -> String {
         Question::EmergencyStop { .. } => "emergency-stop",
         Question::SlotDisputed { .. } => "slot-disputed",
         Question::RemoveFromOven { .. } => "remove-from-oven",
+        Question::PizzaFell { .. } => "pizza-fell",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };

@@ -1,0 +1,74 @@
+//! The physics of a conveyor belt, for `World`. Distances are in milliseconds of travel.
+//!
+//! A running belt moves regardless of holds and connections. A pizza burns if the belt leaves it standing in the chamber.
+
+use std::collections::BTreeMap;
+
+use brigade_protocol::{Conveyor, Lane, Millis};
+
+#[derive(Debug)]
+pub(super) struct Belt {
+    conveyor: Conveyor,
+    pub is_running: bool,
+    moved_at: Millis,
+    riders: BTreeMap<Lane, Rider>,
+}
+
+#[derive(Debug, Default)]
+struct Rider {
+    /// Distance from the entry.
+    position: Millis,
+    /// Time spent standing in the chamber.
+    stood_ms: Millis,
+}
+
+impl Belt {
+    /// Creates an empty belt that stands still.
+    pub fn new(conveyor: Conveyor) -> Self {
+        Self { conveyor, is_running: false, moved_at: 0, riders: BTreeMap::new() }
+    }
+
+    /// Puts a pizza on the entry. Returns false if the previous one is in the way.
+    pub fn enter(&mut self, lane: Lane) -> bool {
+        let has_room = self.riders.values().all(|rider| rider.position >= self.conveyor.spacing_ms);
+        if has_room {
+            self.riders.insert(lane, Rider::default());
+        }
+        has_room
+    }
+
+    pub fn remove(&mut self, lane: Lane) {
+        self.riders.remove(&lane);
+    }
+
+    /// Returns the lane of the pizza that is within reach at the exit.
+    pub fn find_at_exit(&self) -> Option<Lane> {
+        self.riders.keys().copied().find(|lane| self.distance_to_exit(*lane) == Some(0))
+    }
+
+    pub fn distance_to_exit(&self, lane: Lane) -> Option<Millis> {
+        Some(self.conveyor.travel_ms.saturating_sub(self.riders.get(&lane)?.position))
+    }
+
+    /// Advances to `now`. Returns the lanes whose pizzas have fallen off.
+    pub fn advance(&mut self, now: Millis) -> Vec<Lane> {
+        let passed_ms = now.saturating_sub(self.moved_at);
+        self.moved_at += passed_ms;
+        for rider in self.riders.values_mut() {
+            if self.is_running {
+                rider.position += passed_ms;
+            } else if rider.position < self.conveyor.travel_ms {
+                rider.stood_ms += passed_ms;
+            }
+        }
+        let end = self.conveyor.travel_ms + self.conveyor.exit_ms;
+        let fallen = self.riders.iter().filter(|(_, rider)| rider.position >= end).map(|(lane, _)| *lane).collect();
+        self.riders.retain(|_, rider| rider.position < end);
+        fallen
+    }
+
+    /// Returns the lanes whose pizzas have stood in the chamber for more than a third of their baking time.
+    pub fn find_burnt(&self) -> impl Iterator<Item = Lane> {
+        self.riders.iter().filter(|(_, rider)| rider.stood_ms > self.conveyor.travel_ms / 3).map(|(lane, _)| *lane)
+    }
+}

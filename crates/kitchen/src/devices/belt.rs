@@ -1,0 +1,106 @@
+//! Tracks the pizzas on conveyor ovens. Since rules version 5.
+//!
+//! A conveyor's lanes only number its pizzas. All of them share one entry and one exit, where a robot takes whichever pizza is
+//! within reach. To keep pizzas from being mixed up, the kitchen uses the latest possible time for an arrival at the exit, and
+//! the earliest possible time for a fall. `schedule::conveyor` decides when the entry and the exit may be used.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Attempt, Conveyor, DeviceId, Job, Kitchen, Millis, Outcome, Pizza, Place, Question};
+
+/// The passage of one pizza, from the load instruction until it has left the belt. It continues if the pizza is discarded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ride {
+    /// Earliest kitchen time at which the pizza can fall. Also gives the order of the pizzas on the belt.
+    pub falls_at: Millis,
+    /// True if the bake did not succeed, so the pizza may be anywhere on the belt.
+    pub is_interrupted: bool,
+}
+
+impl Kitchen {
+    /// Returns None unless the device is a conveyor oven.
+    pub(crate) fn conveyor(&self, oven: &DeviceId) -> Option<Conveyor> {
+        self.devices.get(oven)?.facts.conveyor
+    }
+
+    pub(crate) fn has_conveyor(&self) -> bool {
+        self.devices.values().any(|device| device.facts.conveyor.is_some())
+    }
+
+    /// Returns None unless the pizza is on a belt, or a robot has been told to put it there.
+    pub(crate) fn ride_of(&self, pizza: &Pizza) -> Option<Ride> {
+        self.lane(pizza.oven.as_ref()?)?.ride
+    }
+
+    /// Records that a robot is being told to load this slot.
+    pub(crate) fn begin_ride(&mut self, slot: &Place) {
+        if let Some(belt) = self.conveyor(&slot.device) {
+            let falls_at = self.meta.now + belt.travel_ms + belt.exit_ms;
+            self.set_ride(slot, Some(Ride { falls_at, is_interrupted: false }));
+        }
+    }
+
+    /// Records that a pizza may have entered this oven just now.
+    pub(crate) fn restart_spacing(&mut self, oven: &DeviceId) {
+        if let Some(belt) = self.conveyor(oven) {
+            self.devices.get_mut(oven).expect("it was looked up above").entry_free_at = self.meta.now + belt.spacing_ms;
+        }
+    }
+
+    /// Updates a conveyor after the end of an attempt that touched it.
+    pub(crate) fn update_belt(&mut self, attempt: &Attempt, outcome: &Outcome) {
+        let Some(slot) = attempt.touches.last().filter(|slot| self.conveyor(&slot.device).is_some()) else { return };
+        let is_done = matches!(outcome, Outcome::Succeeded(_));
+        // The last report of a robot whose attempt has vanished may be out of date.
+        let is_held = !matches!(outcome, Outcome::Vanished(_)) && self.holds(attempt.lane(), attempt.id.task.pizza);
+        match attempt.id.task.job {
+            Job::Load if is_held && !is_done => self.set_ride(slot, None),
+            Job::Load => self.restart_spacing(&slot.device),
+            Job::Bake if !is_done => {
+                let ride = self.lane(slot).and_then(|lane| lane.ride);
+                self.set_ride(slot, ride.map(|ride| Ride { is_interrupted: true, ..ride }));
+            }
+            Job::Unload | Job::Discard if is_done || is_held => self.set_ride(slot, None),
+            _ => {}
+        }
+    }
+
+    /// Returns true if a robot found the exit of a conveyor empty, which is not the robot's fault.
+    pub(crate) fn found_exit_empty(&self, attempt: &Attempt, code: &str) -> bool {
+        let is_belt = attempt.touches.get(1).is_some_and(|slot| self.conveyor(&slot.device).is_some());
+        is_belt && attempt.id.task.job != Job::Load && code == "NOTHING_THERE"
+    }
+
+    /// Raises an incident if a pizza has left a belt although no robot took it.
+    pub(crate) fn report_fallen_pizzas(&mut self) {
+        let mut emptied = Vec::new();
+        for oven in self.devices.values().filter(|device| device.facts.conveyor.is_some()) {
+            let lanes = oven.lanes.iter().filter(|(_, lane)| lane.ride.is_some() && lane.is_free());
+            emptied.extend(lanes.map(|(lane, _)| Place { device: oven.id.clone(), lane: *lane }));
+        }
+        for slot in emptied {
+            self.set_ride(&slot, None);
+            self.raise_once(Question::PizzaFell { device: slot.device });
+        }
+    }
+
+    /// Discards the pizzas in an oven that declares a different belt, because their times are no longer valid.
+    pub(super) fn handle_belt_change(&mut self, oven: &DeviceId, declared: Option<Conveyor>) {
+        if self.conveyor(oven) == declared {
+            return;
+        }
+        let inside = self.active_pizzas().filter(|pizza| pizza.oven.as_ref().is_some_and(|slot| slot.device == *oven));
+        for pizza in inside.map(|pizza| pizza.id).collect::<Vec<_>>() {
+            self.discard(pizza, crate::Spoiled::BakeFailed, true);
+        }
+        if let Some(oven) = self.devices.get_mut(oven) {
+            oven.lanes.values_mut().for_each(|lane| lane.ride = None);
+        }
+    }
+
+    fn set_ride(&mut self, slot: &Place, ride: Option<Ride>) {
+        if let Some(lane) = self.devices.lane_mut(slot) {
+            lane.ride = ride;
+        }
+    }
+}

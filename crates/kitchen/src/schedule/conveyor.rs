@@ -1,0 +1,77 @@
+//! Decides when a robot may use the entry or the exit of a conveyor oven. Other ovens pass all of these checks.
+//!
+//! Apart from that, the scheduler treats a conveyor like any oven, with the times from `adapt_recipe`.
+
+use std::borrow::Cow;
+
+use crate::device::LaneState;
+use crate::{AttemptId, Conveyor, Device, Job, Kitchen, Millis, Pizza, Place, Recipe};
+
+/// The reason why no pizza can be put on a belt now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum EntryWait {
+    /// The belt carries an object whose position is unknown.
+    Stray,
+    /// Another pizza is being loaded.
+    Loading,
+    /// The previous pizza is too close for this many more milliseconds.
+    Spacing(Millis),
+}
+
+/// Returns the recipe with the baking time and the window that it has on this belt, if there is one.
+pub(super) fn adapt_recipe(recipe: &Recipe, belt: Option<Conveyor>) -> Cow<'_, Recipe> {
+    let Some(belt) = belt else { return Cow::Borrowed(recipe) };
+    // The bake may be reported as started at the end of the load, although the pizza was already moving.
+    let window_ms = recipe.window_ms.min(belt.exit_ms.saturating_sub(recipe.transfer_ms));
+    Cow::Owned(Recipe { bake_ms: belt.travel_ms, window_ms, ..recipe.clone() })
+}
+
+impl Kitchen {
+    /// Returns the pizza's recipe, adapted to its oven.
+    pub(super) fn recipe_in_oven(&self, pizza: &Pizza) -> Option<Cow<'_, Recipe>> {
+        let belt = pizza.oven.as_ref().and_then(|slot| self.conveyor(&slot.device));
+        Some(adapt_recipe(self.recipes.get(&pizza.recipe)?, belt))
+    }
+
+    pub(super) fn find_entry_wait(&self, oven: &Device) -> Option<EntryWait> {
+        oven.facts.conveyor?;
+        let is_unstarted = |id: &AttemptId| self.attempts.get(id).is_some_and(|bake| bake.started_at.is_none());
+        let uses_entry = |id: &AttemptId| id.task.job == Job::Load || (id.task.job == Job::Bake && is_unstarted(id));
+        if self.carries_stray(oven) {
+            Some(EntryWait::Stray)
+        } else if oven.lanes.values().flat_map(|lane| &lane.busy).any(uses_entry) {
+            Some(EntryWait::Loading)
+        } else {
+            (oven.entry_free_at > self.meta.now).then(|| EntryWait::Spacing(oven.entry_free_at - self.meta.now))
+        }
+    }
+
+    /// Returns true if a belt may carry an object at an unknown position, for example after it has stopped.
+    pub(super) fn carries_stray(&self, oven: &Device) -> bool {
+        let is_stray = |lane: &LaneState| lane.content.is_some() && !self.stays_on_belt(lane, 0);
+        oven.facts.conveyor.is_some() && oven.lanes.values().any(|lane| lane.blocked.is_some() || is_stray(lane))
+    }
+
+    /// Returns true if a robot that reaches the exit in `reach_ms` would find this slot's baked pizza there, and no other robot.
+    pub(crate) fn is_reachable(&self, slot: &Place, reach_ms: Millis) -> bool {
+        let Some(oven) = self.devices.get(&slot.device).filter(|d| d.facts.conveyor.is_some()) else { return true };
+        let Some(own) = self.lane(slot).filter(|lane| self.stays_on_belt(lane, reach_ms)) else { return false };
+        let falls_at = |lane: &LaneState| lane.ride.map_or(0, |ride| ride.falls_at);
+        let is_ahead = |lane: &LaneState| lane.content.is_some() && falls_at(lane) < falls_at(own);
+        let uses_exit = |id: &AttemptId| matches!(id.task.job, Job::Unload | Job::Discard);
+        !oven.lanes.values().any(|lane| is_ahead(lane) || lane.busy.iter().any(uses_exit))
+    }
+
+    /// Returns true if the lane's pizza is on schedule, and can't fall within `span_ms`.
+    fn stays_on_belt(&self, lane: &LaneState, span_ms: Millis) -> bool {
+        lane.ride.is_some_and(|ride| !ride.is_interrupted && self.meta.now + span_ms <= ride.falls_at)
+    }
+
+    /// Runs the scheduler again when the next belt has moved far enough.
+    pub(super) fn replan_after_spacing(&mut self) {
+        let free_at = self.devices.values().map(|oven| oven.entry_free_at).filter(|at| *at > self.meta.now).min();
+        if let Some(at) = free_at {
+            self.replan_in(at - self.meta.now);
+        }
+    }
+}
