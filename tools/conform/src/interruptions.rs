@@ -94,6 +94,7 @@ impl Bench {
             );
         }
         self.load_device().await?;
+        self.wait_for_motion().await?;
         let (boot_before, from, states) = (self.seen.boot(), self.seen.conns.len(), self.seen.states_live);
         self.by_hand(|hands| &mut hands.power_cycle, "power-cycle").await?;
         let reboot = self.wait_for_reboot(boot_before, from, states).await?;
@@ -121,6 +122,18 @@ impl Bench {
         };
         let is_overdue = self.is_oven() && self.wait_for("OVERDUE", limit_ms / 2, overdue).await.is_ok();
         Ok(Reboot { boot_before, state, birth, is_overdue, is_still })
+    }
+
+    /// Gives the machine time to start moving. Interrupting it earlier would prove nothing about how it stops.
+    pub(super) async fn wait_for_motion(&mut self) -> Result<(), Stop> {
+        let (lane, deadline) = (self.lane(), brigade_net::clock::boottime_ms() + super::work::LONG_MS / 2);
+        while brigade_net::clock::boottime_ms() < deadline
+            && self.hands.still.is_quick()
+            && self.hands.still.work("still", lane).await.is_ok()
+        {
+            self.run_for(20).await?;
+        }
+        Ok(())
     }
 
     /// Waits until the device reports ready, then checks that the machine is stationary.

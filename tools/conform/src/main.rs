@@ -1,6 +1,6 @@
 //! The `brigade-conform` command. Prints the report as text or JSON.
 
-use std::io::IsTerminal;
+use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -50,7 +50,9 @@ struct Args {
     /// Shell command that power-cycles the device
     #[arg(long, value_name = "COMMAND")]
     power_cycle: Option<String>,
-    /// Shell command that succeeds if the machine is stationary after power-cycling
+    /// Shell command that succeeds if the machine stands still
+    ///
+    /// It runs after a cancellation (R10.1), a watchdog failure (R9.2) and a power cycle (R1.4).
     #[arg(long, value_name = "COMMAND")]
     still: Option<String>,
     /// Shell command that puts an object into the oven's first slot
@@ -100,31 +102,40 @@ async fn judge(args: &Args) -> Result<Report> {
     let hands = args.hands(&options);
     let report = drive(options, hands, |finding| {
         if !args.json {
-            print!("{}", finding.lines());
+            print_text(&finding.lines());
         }
     })
     .await?;
     match args.json {
-        true => println!("{}", serde_json::to_string_pretty(&report).expect("a report can be serialized as JSON")),
+        true => print_text(&(serde_json::to_string_pretty(&report)? + "\n")),
         false => {
             let not_checkable = report.findings.iter().filter(|finding| finding.is_not_checkable());
-            not_checkable.for_each(|finding| print!("{}", finding.lines()));
-            print!("\n{}", report.summary());
+            not_checkable.for_each(|finding| print_text(&finding.lines()));
+            print_text(&format!("\n{}", report.summary()));
         }
     }
     Ok(report)
+}
+
+/// Prints to standard output. A closed pipe (`| head`) is not an error, and must not end a run while the device is moving.
+fn print_text(text: &str) {
+    if let Err(error) = std::io::stdout().write_all(text.as_bytes())
+        && error.kind() != std::io::ErrorKind::BrokenPipe
+    {
+        eprintln!("brigade-conform: can't write to standard output: {error}");
+    }
 }
 
 fn print_rules(is_json: bool) {
     let rules = list();
     if is_json {
         let line = |(rule, reason): &(brigade_conform::Rule, Option<&str>)| json!({ "rule": rule.id, "section": rule.section, "says": rule.says, "not_checkable": reason });
-        return println!("{:#}", json!(rules.iter().map(line).collect::<Vec<_>>()));
+        return print_text(&format!("{:#}\n", json!(rules.iter().map(line).collect::<Vec<_>>())));
     }
     for (rule, reason) in rules {
-        println!("{:<6} {}", rule.id, rule.says);
+        print_text(&format!("{:<6} {}\n", rule.id, rule.says));
         if let Some(reason) = reason {
-            println!("{:6}   not checkable from outside: {reason}", "");
+            print_text(&format!("{:6}   not checkable from outside: {reason}\n", ""));
         }
     }
 }

@@ -95,7 +95,7 @@ mod tests {
         assert_eq!(rule("R2.7").says, "The order of instruction IDs has no meaning.");
         let sent = "A lease lasts until `l_ms` has passed, on your monotonic clock, since you sent the heartbeat that it answers.";
         assert_eq!(rule("R4.2").says, sent);
-        assert_eq!(rule("R10.1").says, "`ALWAYS`: stop safely, then CANCELLED.");
+        assert_eq!(rule("R10.1").says, "`ALWAYS`: stop safely, and report CANCELLED once the machine stands still.");
         assert_eq!(rule("M5").says, "Facts have the required fields, within the bounds of this table.");
         assert_eq!(rule("R4.2").section, "device-requirements");
         assert_eq!(rule("G2").says, "After a reboot, a robot reports an object in its gripper as `null`.");

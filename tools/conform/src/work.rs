@@ -192,6 +192,9 @@ impl Bench {
         self.answers = super::bench::Answers::default();
         let limit_ms = self.limit_ms().max(HAND_MS);
         self.wait_for("the device to be online", limit_ms, |seen| seen.is_online().then_some(())).await?;
+        let has_started =
+            |seen: &super::seen::Seen| (seen.state.as_ref()?.mode != brigade_protocol::Mode::Startup).then_some(());
+        self.wait_for("a mode other than STARTUP", limit_ms, has_started).await?;
         let lease = self.lease_of_latest(&[]);
         self.lease(lease);
         if self.fresh_state().await?.cond == Condition::Held {

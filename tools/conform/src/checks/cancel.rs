@@ -2,10 +2,19 @@
 
 use super::super::bench::Bench;
 use super::super::work::LONG_MS;
-use super::super::{Stop, expect, skip};
+use super::super::{Hand, Stop, expect, skip};
 use brigade_protocol::{Action, CancelClass, CommandResult, Op, TaskState};
 
 impl Bench {
+    /// Checks that the machine is stationary now that the device has sent `report`. Passes if `--still` is missing.
+    pub(super) async fn expect_standstill(&mut self, report: &str) -> Result<(), Stop> {
+        if matches!(self.hands.still, Hand::Missing) {
+            return Ok(());
+        }
+        let (lane, expected) = (self.lane(), format!("{report} only once the machine is standing still"));
+        self.hands.still.work("still", lane).await.map_err(|came| Stop::Failed { expected, came })
+    }
+
     /// Returns a testable action whose cancel class satisfies `is_so`.
     fn action_that(&self, is_so: impl Fn(CancelClass) -> bool) -> Option<Action> {
         let class = |action: &Action| self.facts().action(*action).is_some_and(|facts| is_so(facts.cancel));
@@ -19,10 +28,12 @@ pub(super) async fn running_task_is_cancelled_if_class_is_always(bench: &mut Ben
     };
     let task = bench.task_of(action, 4 * LONG_MS);
     bench.run_task(&task).await?;
+    bench.wait_for_motion().await?;
     let id = bench.instruct(Op::TaskCancel(task.attempt.clone()));
     bench.expect_result(id, CommandResult::Done).await?;
     let st = bench.wait_for_end(&task.attempt).await?;
-    expect(st == TaskState::Cancelled, || ("CANCELLED".to_owned(), format!("{st:?}")))
+    expect(st == TaskState::Cancelled, || ("CANCELLED".to_owned(), format!("{st:?}")))?;
+    bench.expect_standstill("CANCELLED").await
 }
 
 pub(super) async fn waiting_task_is_cancelled(bench: &mut Bench) -> Result<(), Stop> {

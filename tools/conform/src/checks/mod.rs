@@ -88,6 +88,7 @@ checks! {
     "R8.4" alone::device_switches_broker_after_three_unanswered_heartbeats;
     "R8.5" alone::additional_heartbeats_do_not_count_as_unanswered;
     "R9.1" watchdog::watchdog_ends_task;
+    "R9.2" watchdog::machine_stands_still_after_watchdog;
     "R9.3" watchdog::watchdog_counts_time_on_hold;
     "R9.4" watchdog::watchdog_never_ends_bakes;
     "R9.5" watchdog::pizza_left_in_oven_is_overdue;
@@ -144,7 +145,6 @@ pub(super) const NOT_CHECKABLE: &[(&str, &str)] = &[
     ("T3", "the brokers' access lists enforce it"),
     ("M15", "this program can't put anything in front of a camera"),
     ("R4.11", "it only matters if clocks are wrong: check the firmware's code"),
-    ("R9.2", "a safe stop depends on the machine: watch it"),
     ("R9.6", "no message reports whether the heat is off or the pizza has been ejected: watch the oven"),
     ("R11.1", "hard-wired: test it on the machine, without this program"),
     ("R11.2", "it needs a person: press the emergency stop, and check that no task starts"),

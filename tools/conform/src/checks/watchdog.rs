@@ -3,7 +3,7 @@
 use super::super::bench::Bench;
 use super::super::seen::Seen;
 use super::super::work::{LONG_MS, SHORT_MS};
-use super::super::{Stop, expect, skip};
+use super::super::{Hand, Stop, expect, skip};
 use brigade_net::clock;
 use brigade_protocol::{Action, CommandResult, Level, Millis, Op, TaskStart, TaskState};
 
@@ -12,6 +12,17 @@ const MAX_MS: Millis = 500;
 
 pub(super) async fn watchdog_ends_task(bench: &mut Bench) -> Result<(), Stop> {
     expect_watchdog_end(bench, false).await
+}
+
+pub(super) async fn machine_stands_still_after_watchdog(bench: &mut Bench) -> Result<(), Stop> {
+    if !bench.is_oven() && matches!(bench.hands.still, Hand::Missing) {
+        return skip("no message reports it: pass --still COMMAND, which exits with 0 if the machine stands still");
+    }
+    match expect_watchdog_end(bench, false).await {
+        Ok(()) => bench.expect_standstill("WATCHDOG").await,
+        Err(Stop::Failed { .. }) => skip("the watchdog did not end the task: see R9.1"),
+        Err(stop) => Err(stop),
+    }
 }
 
 pub(super) async fn watchdog_counts_time_on_hold(bench: &mut Bench) -> Result<(), Stop> {

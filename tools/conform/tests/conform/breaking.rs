@@ -123,7 +123,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     // The boot ID in the birth message differs from the one in heartbeats.
     (Flaw::WrongBootInConn, DeviceKind::Camera, "M1", &["M3", "R2.10", "R8.4"]),
     (Flaw::FactsOutOfBounds, DeviceKind::Camera, "M5", &[]),
-    (Flaw::MovesAfterReboot, DeviceKind::Camera, "R1.4", &[]),
+    (Flaw::MovesAfterReboot, DeviceKind::Camera, "R1.4", &["R9.2", "R10.1"]),
     (Flaw::AcceptsAnyBakeDuration, DeviceKind::Oven, "R9.8", &[]),
     (Flaw::IgnoresHeatOff, DeviceKind::Oven, "R9.9", &[]),
 ];

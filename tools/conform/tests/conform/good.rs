@@ -17,7 +17,7 @@ use crate::support::{failures, judge, judge_signed, reasons, signing_key};
 const KINDS: [(&str, DeviceKind, &[&str]); 5] = [
     ("before", DeviceKind::BeforeOven, &["O1", "O2", "O3", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
     ("after", DeviceKind::AfterOven, &["G1", "G2", "O1", "O2", "O3", "R10.1", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
-    ("oven", DeviceKind::Oven, &["G1", "G2", "R10.1", "R9.1", "R9.3"]),
+    ("oven", DeviceKind::Oven, &["G1", "G2", "R10.1", "R9.1", "R9.2", "R9.3"]),
     (
         "camera",
         DeviceKind::Camera,

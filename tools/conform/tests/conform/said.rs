@@ -169,3 +169,14 @@ fn change_json(publication: &mut Publication, change: impl FnOnce(&mut Value)) {
     change(&mut value);
     publication.payload = value.to_string().into();
 }
+
+#[test]
+fn list_into_closed_pipe_succeeds() {
+    let (_, writer) = std::io::pipe().unwrap();
+    let output = std::process::Command::new(env!("CARGO_BIN_EXE_brigade-conform"))
+        .arg("--list")
+        .stdout(writer)
+        .output()
+        .unwrap();
+    assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+}
