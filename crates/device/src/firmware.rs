@@ -18,8 +18,15 @@ pub trait Device: Send {
     /// result.
     fn start(&mut self, now: Millis, task: &TaskStart);
 
-    /// Stops this task safely. `poll` must then report `End::Cancelled`, or another result if the task had already ended.
+    /// Stops this task safely. Once the machine stands still, `poll` must report `End::Cancelled`, or another result if the task had
+    /// already ended.
     fn stop(&mut self, now: Millis, attempt: &Attempt);
+
+    /// Returns true if the device itself stops a task after `max_ms`, and then fails it with the code WATCHDOG. A machine that needs time to
+    /// stop must do this, because the session's watchdog reports the failure immediately.
+    fn has_watchdog(&self) -> bool {
+        false
+    }
 
     /// Pauses all work that can be paused if `held` is true, and resumes it if `held` is false. Ovens keep heating.
     fn hold(&mut self, now: Millis, held: bool);

@@ -218,7 +218,8 @@ impl<D: Device> Runtime<D> {
     /// Polls the device, then advances the session's clock.
     fn step(&mut self) {
         let now = clock::boottime_ms();
-        self.session.set_watchdog(self.options.wire.as_ref().is_none_or(|wire| wire.has_watchdog()));
+        let is_intact = self.options.wire.as_ref().is_none_or(|wire| wire.has_watchdog());
+        self.session.set_watchdog(is_intact && !self.device.has_watchdog());
         let events = self.device.poll(now);
         let status = self.device.status(now);
         let outputs = self.session.observe(now, status, events);
