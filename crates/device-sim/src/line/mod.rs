@@ -137,7 +137,7 @@ impl LineHandle {
         options.wire = Some(Box::new(knobs.clone()));
         let machine = MachineOptions {
             id: device.id.clone(),
-            facts: self.facts(device),
+            facts: self.line.describe_device(device),
             boot: options.boot,
             knobs,
             seed: self.line.seed,
@@ -157,20 +157,23 @@ impl LineHandle {
         brokers
     }
 
-    fn facts(&self, device: &DeviceLine) -> Facts {
-        let facts = facts_of(device.kind, device.lanes.clone(), self.line.speed_pct, self.line.hb_ms);
-        let orphan_ms = self.line.orphan_ms.unwrap_or(facts.orphan_ms);
-        let scale = |ms: Millis| (ms * 100 / u64::from(self.line.speed_pct.max(1))).max(1);
+    fn running(&self) -> MutexGuard<'_, BTreeMap<DeviceId, JoinHandle<()>>> {
+        self.running.lock()
+    }
+}
+
+impl Line {
+    /// Returns the facts that a device of this line announces.
+    pub fn describe_device(&self, device: &DeviceLine) -> Facts {
+        let facts = facts_of(device.kind, device.lanes.clone(), self.speed_pct, self.hb_ms);
+        let orphan_ms = self.orphan_ms.unwrap_or(facts.orphan_ms);
+        let scale = |ms: Millis| (ms * 100 / u64::from(self.speed_pct.max(1))).max(1);
         let conveyor = device.conveyor.map(|belt| Conveyor {
             travel_ms: scale(belt.travel_ms),
             spacing_ms: scale(belt.spacing_ms),
             exit_ms: scale(belt.exit_ms),
         });
         Facts { zone: device.zone.clone(), conveyor, stages: device.stages.clone(), orphan_ms, ..facts }
-    }
-
-    fn running(&self) -> MutexGuard<'_, BTreeMap<DeviceId, JoinHandle<()>>> {
-        self.running.lock()
     }
 }
 

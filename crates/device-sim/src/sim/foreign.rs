@@ -1,8 +1,9 @@
 //! Lets third-party robots take part in a simulated kitchen. They update the simulated world by publishing to the MQTT
-//! topic `brigade-sim/v1/{kitchen}/world`.
+//! topic `brigade-sim/v1/{kitchen}/world`. Third-party ovens publish to `…/look`, and receive all occupied lanes on `…/places`.
 //!
-//! This topic stands in for the physical world and is not part of the device protocol: a real robot moves real pizzas.
+//! These topics stand in for the physical world and are not part of the device protocol: a real robot moves real pizzas.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::world::{Place, World};
 use brigade_history::DeviceFact;
-use brigade_mqtt::{Client, Event, Options, Qos};
+use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Id, Lane};
 
@@ -36,6 +37,8 @@ pub enum Deed {
     Packed,
     /// The robot discarded the pizza from the given slot, or from its gripper if no slot is given.
     Discarded,
+    /// A camera found a defect in the pizza.
+    Rejected,
 }
 
 /// A message on the world's topic.
@@ -79,6 +82,7 @@ impl ForeignFact {
                 "started"
             }
             (Deed::Finished, _) => "finished",
+            (Deed::Rejected, _) => "rejected",
             (Deed::Placed, Some(slot)) => self.place(world, &gripper, slot),
             (Deed::Picked, Some(slot)) => world.carry(&slot, gripper).map_or("failed", |_| "picked"),
             (Deed::Packed, _) => world.take_away(&gripper).map_or("failed", |_| "packed"),
@@ -127,7 +131,8 @@ pub async fn follow(world: Arc<World>, kitchen: Id, broker: String, dialer: Dial
     while !stop.is_cancelled() {
         let mut options = Options::new(broker.clone(), format!("{kitchen}.world.{:08x}", rand::random::<u32>()));
         options.dialer = dialer.clone();
-        options.subscriptions = vec![(format!("brigade-sim/v1/{kitchen}/world"), Qos::AtLeastOnce)];
+        options.subscriptions =
+            ["world", "look"].map(|leaf| (format!("brigade-sim/v1/{kitchen}/{leaf}"), Qos::AtLeastOnce)).to_vec();
         if let Ok(client) = Client::connect(options) {
             tokio::select! {
                 () = stop.cancelled() => return,
@@ -141,9 +146,26 @@ pub async fn follow(world: Arc<World>, kitchen: Id, broker: String, dialer: Dial
     }
 }
 
+/// Returns the occupied lanes as JSON, such as `{"oven1": [0]}`.
+fn list_places(world: &World) -> String {
+    let (mut places, mut lanes) = (Vec::new(), BTreeMap::<Id, Vec<Lane>>::new());
+    world.refresh_occupied(&mut places);
+    places.into_iter().for_each(|place| lanes.entry(place.device).or_default().push(place.lane));
+    serde_json::json!(lanes).to_string()
+}
+
 async fn listen(world: &World, mut client: Client) {
     while let Some(event) = client.events.next().await {
         let Event::Message(message) = event else { continue };
+        if let Some(prefix) = message.topic().strip_suffix("/look") {
+            // If the answer is lost, the oven asks again.
+            let _ = client.publisher.publish(Publication::new(
+                format!("{prefix}/places"),
+                list_places(world),
+                Qos::AtMostOnce,
+            ));
+            continue;
+        }
         match serde_json::from_slice::<ForeignFact>(message.payload()) {
             Ok(fact) => fact.happen(world),
             Err(error) => tracing::warn!(%error, "Ignored an invalid message from a foreign robot"),
