@@ -21,6 +21,7 @@ const COMMANDS: [&str; 82] = [
     "backend tokens",
     "backend revoke",
     "backend register",
+    "robot",
     "device",
     "human",
     "broker",

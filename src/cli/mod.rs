@@ -16,6 +16,7 @@ pub mod device;
 pub mod health;
 pub mod human;
 pub mod local;
+pub mod robot;
 pub mod simulate;
 
 /// Control kitchens of pizza-cooking robots.
@@ -32,6 +33,8 @@ enum Command {
     Controller(controller::Args),
     /// Run an instance of the main backend, which assigns orders to kitchens
     Backend(backend::Args),
+    /// Connect your own robot, oven or camera to a kitchen
+    Robot(robot::Args),
     /// Run a line of simulated robots, ovens and cameras
     Device(device::Args),
     /// Serve the tablet page for a person standing in for a device
@@ -70,6 +73,7 @@ pub fn main() -> ExitCode {
         match cli.command {
             Command::Controller(args) => controller::run(args).await,
             Command::Backend(args) => backend::run(args).await,
+            Command::Robot(args) => robot::run(args).await,
             Command::Device(args) => exit_code(device::run(args).await),
             Command::Human(args) => exit_code(human::run(args).await),
             Command::Broker(args) => exit_code(broker::run(args).await),

@@ -1,0 +1,36 @@
+//! The additional duties of a conveyor oven: a bake fails if the belt stops, and a pizza that no robot takes falls off the end.
+
+use std::time::{Duration, Instant};
+
+use brigade_protocol::Lane;
+
+use crate::message::Failure;
+use crate::panel::Panel;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Returns how long a pizza stays within reach, or None if the device is not a conveyor.
+fn find_exit_time(panel: &Panel) -> Option<Duration> {
+    serde_json::json!(panel.facts)["conveyor"]["exit_ms"].as_u64().map(Duration::from_millis)
+}
+
+/// Returns once the belt may have stopped. Never returns for other devices.
+pub(crate) async fn wait_for_standstill(panel: &Panel) -> Failure {
+    if find_exit_time(panel).is_none() {
+        return std::future::pending().await;
+    }
+    loop {
+        let status = panel.read_status();
+        if status.estop || status.condition.is_some() {
+            return Failure::new("JAMMED", "the belt has stopped, or its state is unknown");
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Records that a pizza has reached the exit. Has no effect on other devices.
+pub(crate) fn record_arrival(panel: &Panel, lane: Lane) {
+    if let Some(exit_time) = find_exit_time(panel) {
+        panel.lanes.lock().schedule_fall(lane, Instant::now() + exit_time);
+    }
+}

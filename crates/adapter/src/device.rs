@@ -1,0 +1,132 @@
+//! Presents a machine to the protocol session. It passes tasks to the workers, and must never wait for the machine.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use brigade_device::{Device, DeviceEvent, End, Session, Status};
+use brigade_protocol::{Attempt, Facts, Id, Lane, Millis, TaskStart};
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use crate::panel::Panel;
+use crate::worker::Work;
+
+/// A lane has at most one task. The remaining room is for repeated `heat.off` instructions, which can be dropped.
+const QUEUE_MAX: usize = 8;
+/// Number of heartbeat intervals without a lease before a warning is logged.
+const SILENT_BEATS_MAX: Millis = 5;
+
+pub(crate) struct Adapter {
+    panel: Arc<Panel>,
+    kitchen: Id,
+    shutdown: CancellationToken,
+    queues: BTreeMap<Lane, mpsc::Sender<Work>>,
+    latest_tasks: BTreeMap<Lane, (Attempt, CancellationToken)>,
+    first_step_at: Option<Millis>,
+    logged_contact: Option<bool>,
+    logged_lanes: Vec<(Lane, PathBuf)>,
+}
+
+impl Adapter {
+    pub(crate) fn new(panel: Arc<Panel>, kitchen: Id, shutdown: CancellationToken) -> Self {
+        let (queues, latest_tasks, logged_lanes) = Default::default();
+        Self { panel, kitchen, shutdown, queues, latest_tasks, first_step_at: None, logged_contact: None, logged_lanes }
+    }
+
+    pub(crate) fn open_queue(&mut self, lane: Lane) -> mpsc::Receiver<Work> {
+        let (sender, queue) = mpsc::channel(QUEUE_MAX);
+        self.queues.insert(lane, sender);
+        queue
+    }
+
+    fn send_work(&self, lane: Lane, work: Work) -> bool {
+        self.queues.get(&lane).is_some_and(|queue| queue.try_send(work).is_ok())
+    }
+
+    fn add_default_times(&self, mut task: TaskStart) -> TaskStart {
+        if let Some(facts) = task.act.known().and_then(|action| self.panel.facts.action(action)) {
+            task.params.ms.get_or_insert(facts.typ_ms);
+            task.max_ms.get_or_insert(facts.max_ms);
+        }
+        task
+    }
+
+    fn log_contact(&mut self, now: Millis, session: &Session) {
+        let since = session.answered_at().unwrap_or(*self.first_step_at.get_or_insert(now));
+        let is_silent = now.saturating_sub(since) > SILENT_BEATS_MAX * session.heartbeat_ms();
+        let contact = if is_silent { Some(false) } else { session.answered_at().map(|_| true) };
+        let (id, kitchen) = (&self.panel.id, &self.kitchen);
+        match contact.filter(|contact| self.logged_contact.replace(*contact) != Some(*contact)) {
+            Some(true) => info!("Device {id} is connected to kitchen {kitchen}"),
+            Some(false) => {
+                warn!("Device {id} gets no answer from kitchen {kitchen}: check the kitchen's name and brokers")
+            }
+            None => {}
+        }
+    }
+
+    fn log_blocked_lanes(&mut self) {
+        let (id, blocked) = (&self.panel.id, self.panel.lanes.lock().list_blocked());
+        for (lane, file) in blocked.iter().filter(|lane| !self.logged_lanes.contains(lane)) {
+            warn!("Device {id} may have a pizza in lane {lane}: empty the lane, then delete {}", file.display());
+        }
+        self.logged_lanes = blocked;
+    }
+}
+
+impl Device for Adapter {
+    fn facts(&self) -> Facts {
+        self.panel.facts.clone()
+    }
+
+    fn has_watchdog(&self) -> bool {
+        true
+    }
+
+    fn status(&mut self, _now: Millis) -> Status {
+        self.panel.lanes.lock().follow_files();
+        self.panel.lanes.lock().remove_fallen_pizzas();
+        let accepts = !self.shutdown.is_cancelled();
+        Status { accepts, begins: (!accepts).then(Vec::new), ..self.panel.read_status() }
+    }
+
+    fn start(&mut self, _now: Millis, task: &TaskStart) {
+        let (lane, attempt, cancel) = (task.lane, task.attempt.clone(), self.shutdown.child_token());
+        self.latest_tasks.insert(lane, (attempt.clone(), cancel.clone()));
+        let task = Box::new(self.add_default_times(task.clone()));
+        // A task must start now or never, because its lease expires. It can't wait for a stop to succeed.
+        if *self.panel.needs_stop.borrow()
+            || !self.send_work(lane, Work::Task { task, started_at: Instant::now(), cancel })
+        {
+            let end = End::Failed { code: "UNREACHABLE".to_owned(), detail: "the machine is not ready".to_owned() };
+            self.panel.events.lock().push(DeviceEvent::Ended { attempt, end });
+        }
+    }
+
+    fn stop(&mut self, _now: Millis, attempt: &Attempt) {
+        self.latest_tasks.values().filter(|(latest, _)| latest == attempt).for_each(|(_, cancel)| cancel.cancel());
+    }
+
+    fn hold(&mut self, _now: Millis, held: bool) {
+        self.panel.is_held.send_replace(held);
+    }
+
+    fn on_overdue(&mut self, _now: Millis, lane: Lane) {
+        if let Some((_, cancel)) = self.latest_tasks.get(&lane) {
+            cancel.cancel();
+        }
+        self.send_work(lane, Work::HeatOff);
+    }
+
+    fn poll(&mut self, _now: Millis) -> Vec<DeviceEvent> {
+        std::mem::take(&mut self.panel.events.lock())
+    }
+
+    fn on_step(&mut self, now: Millis, session: &Session) {
+        self.log_contact(now, session);
+        self.log_blocked_lanes();
+    }
+}

@@ -1,0 +1,126 @@
+//! Sends requests to a machine in one of three forms. Dropping a request kills its program or closes its connection, but does not prove
+//! that the machine has stopped. `worker` obtains that proof.
+
+mod exec;
+mod http;
+mod lines;
+mod output;
+mod shell;
+mod status;
+
+use std::fs::File;
+use std::sync::Arc;
+use std::time::Duration;
+
+use brigade_protocol::Lane;
+use tokio_util::sync::CancellationToken;
+
+use self::http::Http;
+use self::lines::Lines;
+use self::shell::Shell;
+use crate::message::{Answer, CONTROL_MS, Failure, Message, Request};
+use crate::panel::Panel;
+use crate::{Error, Machine};
+
+pub(crate) struct Driver {
+    form: Form,
+    shell: Shell,
+    stop_command: Option<String>,
+    status_command: Option<String>,
+    panel: Arc<Panel>,
+}
+
+enum Form {
+    Exec(String),
+    Lines(Lines),
+    Http(Http),
+    /// An oven that can't be controlled.
+    Timer,
+}
+
+/// Receives each message about a request as it arrives.
+pub(crate) type Listener = Arc<dyn Fn(&Message) -> Result<(), Failure> + Send + Sync>;
+
+impl Driver {
+    pub(crate) fn new(machine: &Machine, lock: File, panel: Arc<Panel>) -> Result<Self, Error> {
+        let form = match (&machine.exec, &machine.lines, &machine.http) {
+            (Some(command), _, _) => Form::Exec(command.clone()),
+            (_, Some(command), _) => Form::Lines(Lines::new(command.clone())),
+            (_, _, Some(url)) => Form::Http(Http::new(url)?),
+            (None, None, None) => Form::Timer,
+        };
+        let shell = Shell::new(machine.dir.clone(), lock).map_err(Error::Shell)?;
+        let default_stop = machine.exec.as_deref().filter(|_| panel.is_robot()).map(|exec| append_verb(exec, "stop"));
+        let stop_command = machine.stop.clone().or(default_stop);
+        if let Some(command) = &stop_command {
+            let request = Request::for_control(&panel.id, "stop", panel.facts.lanes[0]);
+            shell.start_sentinel(command, &request).map_err(Error::Shell)?;
+        }
+        Ok(Self { form, shell, stop_command, status_command: machine.status.clone(), panel })
+    }
+
+    /// Polls the status and keeps the `--lines` program running, until `stop` is cancelled.
+    pub(crate) async fn watch_machine(&self, stop: &CancellationToken) {
+        let supervise = async {
+            if let Form::Lines(lines) = &self.form {
+                lines.supervise_program(&self.shell, &self.panel, stop).await;
+            }
+        };
+        tokio::join!(supervise, stop.run_until_cancelled(self.poll_status()));
+    }
+
+    pub(crate) async fn send_request(&self, request: &Request, listener: &Listener) -> Answer {
+        if let Some(command) = self.stop_command.as_ref().filter(|_| request.verb == "stop") {
+            return self.run_command(command, request, listener).await;
+        }
+        match &self.form {
+            Form::Exec(command) => self.run_command(&append_verb(command, &request.verb), request, listener).await,
+            Form::Lines(lines) => lines.send_request(request, listener).await,
+            Form::Http(http) => http.post_request(request, listener).await,
+            Form::Timer => Ok(Message::default()),
+        }
+    }
+
+    /// Sends `stop` or `heat_off`, with a time limit.
+    pub(crate) async fn send_control(&self, verb: &str, lane: Lane) -> Answer {
+        let (request, panel) = (Request::for_control(&self.panel.id, verb, lane), self.panel.clone());
+        let listener: Listener = Arc::new(move |message| panel.apply_status(message));
+        let answer = limit_time(self.send_request(&request, &listener)).await;
+        if answer.is_err() {
+            self.restart_program().await;
+        }
+        answer?
+    }
+
+    /// Ensures that a `--lines` program does not continue an action after a separate stop command, which the program does not see.
+    pub(crate) async fn abandon_action(&self) {
+        if self.stop_command.is_some() {
+            self.restart_program().await;
+        }
+    }
+
+    pub(crate) async fn restart_program(&self) {
+        if let Form::Lines(lines) = &self.form {
+            lines.restart_program().await;
+        }
+    }
+
+    /// Records that the machine needs no stop command when this process exits.
+    pub(crate) fn confirm_shutdown(&self) {
+        self.shell.dismiss_sentinel();
+    }
+
+    async fn run_command(&self, command: &str, request: &Request, listener: &Listener) -> Answer {
+        exec::run_command(&self.shell, &self.panel.id, command, request, listener).await
+    }
+}
+
+/// Needs no quoting, because the session accepts only known actions. All other values are passed as variables.
+fn append_verb(command: &str, verb: &str) -> String {
+    format!("{} {verb}", command.trim_end())
+}
+
+async fn limit_time<T>(request: impl Future<Output = T>) -> Result<T, Failure> {
+    let answer = tokio::time::timeout(Duration::from_millis(CONTROL_MS), request).await;
+    answer.map_err(|_| Failure::new("TIMEOUT", format!("no answer within {CONTROL_MS} ms")))
+}

@@ -1,0 +1,37 @@
+//! Builds the `facts` that the adapter announces for a machine.
+
+use brigade_device_sim::line::{DeviceLine, Line};
+use brigade_protocol::{Action, Facts, Millis};
+
+use crate::{Error, Machine};
+
+/// Short, so that the kitchen plans with the recipe's times until it has measured the machine.
+const TYPICAL_MS: Millis = 100;
+/// The protocol's limit (rule M5).
+const LONGEST_MS: Millis = 4 * 3_600_000;
+
+pub(crate) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -> Result<Facts, Error> {
+    let mut facts = Facts { model: Some("brigade robot".to_owned()), ..line.describe_device(device) };
+    let reject = |why: String| Err(Error::Config(format!("device {}: {why}", device.id)));
+    if let Some(name) = machine.typ_ms.keys().chain(machine.max_ms.keys()).find(|name| facts.action(**name).is_none()) {
+        return reject(format!("this kind of device has no action {name}"));
+    }
+    for action in &mut facts.actions {
+        let Some(name) = action.name.known() else { continue };
+        action.typ_ms = machine.typ_ms.get(&name).copied().unwrap_or(TYPICAL_MS);
+        action.max_ms = machine.max_ms.get(&name).copied().unwrap_or(default_max_ms(name));
+        if !(action.typ_ms.max(1)..=LONGEST_MS).contains(&action.max_ms) {
+            return reject(format!("set max_ms of {name} to a value from {} to {LONGEST_MS}", action.typ_ms));
+        }
+    }
+    Ok(facts)
+}
+
+fn default_max_ms(action: Action) -> Millis {
+    match action {
+        Action::Prep | Action::Finish => 180_000,
+        Action::Load | Action::Unload | Action::Shelve | Action::Discard => 30_000,
+        Action::Bake => 1_800_000,
+        Action::Inspect => 10_000,
+    }
+}

@@ -1,0 +1,128 @@
+//! Derives the content of a gripper, and of a slot without a sensor, from a robot's task. A lane that may contain a pizza must never count
+//! as empty.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use brigade_device_sim::sim::Deed;
+use brigade_protocol::{Action, Hold, Lane, TaskStart};
+
+use crate::lanes::{Content, Source};
+use crate::message::Failure;
+use crate::panel::Panel;
+use crate::world::World;
+
+/// The effect of one task on the location of its pizza.
+pub(crate) struct Handover {
+    pub(crate) task: TaskStart,
+    pub(crate) action: Action,
+    device: Arc<Panel>,
+    /// The task's slot, if its oven depends on this robot.
+    slot: Option<(Arc<Panel>, Lane)>,
+    world: World,
+    is_complete: AtomicBool,
+}
+
+impl Handover {
+    pub(crate) fn new(task: TaskStart, device: Arc<Panel>, ovens: &[Arc<Panel>], world: World) -> Self {
+        let action = task.act.known().expect("the session accepts only known actions");
+        let oven = ovens.iter().find(|oven| Some(&oven.id) == task.params.oven.as_ref());
+        let slot = oven.filter(|oven| oven.lanes.lock().source == Source::Memory).cloned().zip(task.params.slot);
+        Self { task, action, device, slot, world, is_complete: AtomicBool::new(false) }
+    }
+
+    /// Stores durably that the destination may be occupied. The machine must not move before this has succeeded.
+    pub(crate) async fn reserve_destination(&self) -> io::Result<()> {
+        self.world.report_deed(Deed::Started, &self.task);
+        let Some((panel, lane)) = self.find_destination() else { return Ok(()) };
+        panel.lanes.lock().expect_pizza(lane, Some(self.task.pizza.clone()))?;
+        if self.action == Action::Prep {
+            *panel.preparing.lock() = Some(Hold { lane, pizza: Some(self.task.pizza.clone()) });
+            self.set_gripper(self.name_pizza());
+        }
+        let dir = panel.dir.clone();
+        tokio::task::spawn_blocking(move || brigade_net::files::sync_directory(&dir)).await?
+    }
+
+    pub(crate) fn release_destination(&self) {
+        if let Some((panel, lane)) = self.find_destination() {
+            // A file that can't be removed errs on the safe side.
+            let _ = panel.lanes.lock().expect_pizza(lane, None);
+            *panel.preparing.lock() = None;
+        }
+    }
+
+    fn find_destination(&self) -> Option<(&Panel, Lane)> {
+        match self.action {
+            Action::Prep | Action::Unload => Some((&self.device, self.task.lane)),
+            Action::Load => self.slot.as_ref().map(|(oven, lane)| (&**oven, *lane)),
+            Action::Bake | Action::Finish | Action::Shelve | Action::Discard | Action::Inspect => None,
+        }
+    }
+
+    /// Records that the pizza has reached its destination. Further calls have no effect.
+    pub(crate) fn record_move(&self) {
+        if self.is_complete.swap(true, Ordering::Relaxed) {
+            return;
+        }
+        let (gripper, slot, deed) = match self.action {
+            Action::Prep => (Some(self.name_pizza()), None, Deed::Finished),
+            Action::Load => (Some(Content::Empty), Some(self.name_pizza()), Deed::Placed),
+            Action::Unload => (Some(self.name_pizza()), Some(Content::Empty), Deed::Picked),
+            Action::Finish => (Some(Content::Empty), None, Deed::Packed),
+            Action::Shelve => (Some(Content::Empty), None, Deed::Placed),
+            Action::Discard if self.task.params.oven.is_some() => (None, Some(Content::Empty), Deed::Discarded),
+            Action::Discard => (Some(Content::Empty), None, Deed::Discarded),
+            Action::Bake | Action::Inspect => (None, None, Deed::Finished),
+        };
+        slot.into_iter().for_each(|content| self.set_slot(content));
+        gripper.into_iter().for_each(|content| self.set_gripper(content));
+        self.world.report_deed(deed, &self.task);
+    }
+
+    pub(crate) fn record_failure(&self, failure: &Failure) {
+        if !self.is_complete.load(Ordering::Relaxed) {
+            self.record_interrupted_move(failure.holds);
+        }
+        let is_empty = self.device.lanes.lock().list_holds().is_empty();
+        match failure.holds.filter(|_| self.device.is_robot()) {
+            Some(true) if is_empty => self.set_gripper(Content::Object),
+            Some(false) => {
+                self.set_gripper(Content::Empty);
+                self.world.empty_gripper(self.task.lane);
+            }
+            Some(true) | None => {}
+        }
+    }
+
+    fn record_interrupted_move(&self, holds: Option<bool>) {
+        let is_transfer = matches!(self.action, Action::Load | Action::Unload);
+        if is_transfer && holds != Some(true) {
+            self.set_slot(Content::Uncertain);
+        }
+        if self.action == Action::Unload && holds == Some(true) {
+            self.record_move();
+        }
+        // If an oven has a sensor, the kitchen finds out whether a load has left the pizza in the gripper.
+        let is_checked = self.action == Action::Load && self.slot.is_none();
+        let has_sensor = self.device.lanes.lock().source != Source::Memory;
+        if is_transfer && holds.is_none() && !is_checked && !has_sensor {
+            self.set_gripper(Content::Object);
+        }
+    }
+
+    fn name_pizza(&self) -> Content {
+        Content::Pizza(self.task.pizza.clone())
+    }
+
+    fn set_gripper(&self, content: Content) {
+        self.device.lanes.lock().set_content(self.task.lane, content);
+    }
+
+    fn set_slot(&self, content: Content) {
+        if let Some((oven, lane)) = &self.slot {
+            oven.lanes.lock().set_content(*lane, content);
+        }
+    }
+}

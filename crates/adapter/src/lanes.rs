@@ -1,0 +1,151 @@
+//! Tracks the content of a device's gripper or slots. Each lane that may be occupied has a file, so that a restart never forgets a pizza.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use brigade_protocol::{Hold, Id, Lane};
+
+pub(crate) struct Lanes {
+    places: BTreeMap<Lane, Place>,
+    pub(crate) source: Source,
+    /// Counts handovers, to detect sensor readings that were requested before the latest one.
+    version: u64,
+}
+
+/// The source of information about occupancy. A later variant overrides an earlier one.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+pub(crate) enum Source {
+    Memory,
+    Sensor,
+    Simulation,
+}
+
+#[derive(Clone, PartialEq)]
+pub(crate) enum Content {
+    Empty,
+    Pizza(Id),
+    /// An object without a name. An oven's session names it after the waiting bake.
+    Object,
+    /// A transfer has failed, so a person must look.
+    Uncertain,
+}
+
+struct Place {
+    content: Content,
+    /// The pizza that a running task may put here at any moment.
+    expected: Option<Id>,
+    /// Time at which the pizza falls off a conveyor.
+    falls_at: Option<Instant>,
+    file: PathBuf,
+    has_file: bool,
+}
+
+impl Lanes {
+    pub(crate) fn read_files(dir: &Path, lanes: &[Lane]) -> Self {
+        let create = |lane: &Lane| {
+            let file = dir.join(format!("occupied-{lane}"));
+            (*lane, Place { content: Content::Empty, expected: None, falls_at: None, file, has_file: false })
+        };
+        let mut lanes = Self { places: lanes.iter().map(create).collect(), source: Source::Memory, version: 0 };
+        lanes.follow_files();
+        lanes
+    }
+
+    /// Applies the changes that a person has made to the files.
+    pub(crate) fn follow_files(&mut self) {
+        for place in self.places.values_mut().filter(|_| self.source == Source::Memory) {
+            if place.file.try_exists().is_ok_and(|exists| exists != place.has_file) {
+                place.has_file = !place.has_file;
+                place.store_content(if place.has_file { Content::Object } else { Content::Empty });
+            }
+        }
+    }
+
+    pub(crate) fn schedule_fall(&mut self, lane: Lane, at: Instant) {
+        if let Some(place) = self.places.get_mut(&lane).filter(|_| self.source == Source::Memory) {
+            place.falls_at = Some(at);
+        }
+    }
+
+    pub(crate) fn remove_fallen_pizzas(&mut self) {
+        let fallen = self.places.values_mut().filter(|place| place.falls_at.is_some_and(|at| at <= Instant::now()));
+        fallen.for_each(|place| place.store_content(Content::Empty));
+    }
+
+    pub(crate) fn version(&self) -> u64 {
+        self.version
+    }
+
+    pub(crate) fn expect_pizza(&mut self, lane: Lane, pizza: Option<Id>) -> io::Result<()> {
+        let Some(place) = self.places.get_mut(&lane) else { return Ok(()) };
+        place.expected = pizza;
+        place.update_file()
+    }
+
+    pub(crate) fn set_content(&mut self, lane: Lane, content: Content) {
+        self.version += 1;
+        if let Some(place) = self.places.get_mut(&lane) {
+            place.store_content(content);
+        }
+    }
+
+    pub(crate) fn apply_reading(&mut self, source: Source, occupied: &[Lane]) {
+        if source < self.source {
+            return;
+        }
+        self.source = source;
+        for (lane, place) in &mut self.places {
+            if !occupied.contains(lane) {
+                place.store_content(Content::Empty);
+            } else if place.content == Content::Empty {
+                place.store_content(place.expected.clone().map_or(Content::Object, Content::Pizza));
+            }
+        }
+    }
+
+    pub(crate) fn list_holds(&self) -> Vec<Hold> {
+        let describe = |(&lane, place): (&Lane, &Place)| match &place.content {
+            Content::Empty => None,
+            Content::Pizza(pizza) => Some(Hold { lane, pizza: Some(pizza.clone()) }),
+            Content::Object => Some(Hold { lane, pizza: None }),
+            // No pizza has this ID, so a waiting bake does not start.
+            Content::Uncertain => Some(Hold { lane, pizza: "uncertain".parse().ok() }),
+        };
+        self.places.iter().filter_map(describe).collect()
+    }
+
+    /// Returns the lanes that stay occupied until a person deletes their files.
+    pub(crate) fn list_blocked(&self) -> Vec<(Lane, PathBuf)> {
+        let is_blocked = |place: &Place| {
+            self.source == Source::Memory && matches!(place.content, Content::Object | Content::Uncertain)
+        };
+        self.places
+            .iter()
+            .filter(|(_, place)| is_blocked(place))
+            .map(|(lane, place)| (*lane, place.file.clone()))
+            .collect()
+    }
+}
+
+impl Place {
+    fn store_content(&mut self, content: Content) {
+        (self.content, self.falls_at) = (content, None);
+        if let Err(error) = self.update_file() {
+            tracing::warn!("The adapter can't update {}: {error}", self.file.display());
+        }
+    }
+
+    fn update_file(&mut self) -> io::Result<()> {
+        let needs_file = self.content != Content::Empty || self.expected.is_some();
+        if needs_file && !self.has_file {
+            File::create(&self.file)?;
+        } else if !needs_file && self.has_file && self.file.exists() {
+            fs::remove_file(&self.file)?;
+        }
+        self.has_file = needs_file;
+        Ok(())
+    }
+}

@@ -1,0 +1,133 @@
+//! The adapter's knowledge of one machine. Workers and drivers write it, and the session reads it.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use brigade_device::{DeviceEvent, Status};
+use brigade_protocol::{Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use crate::lanes::{Lanes, Source};
+use crate::message::{Failure, Message};
+
+pub(crate) struct Panel {
+    pub(crate) id: DeviceId,
+    pub(crate) facts: Facts,
+    /// The device's state directory.
+    pub(crate) dir: PathBuf,
+    pub(crate) lanes: Mutex<Lanes>,
+    /// The pizza of a running `prep`. It occupies the gripper even before a sensor can detect it.
+    pub(crate) preparing: Mutex<Option<Hold>>,
+    /// The session takes these every 20 ms, and the limit on a program's output bounds their number.
+    pub(crate) events: Mutex<Vec<DeviceEvent>>,
+    pub(crate) is_held: watch::Sender<bool>,
+    /// True while a robot may still be executing a request from an earlier process.
+    pub(crate) needs_stop: watch::Sender<bool>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    reported: Status,
+    has_status: bool,
+    problems: BTreeMap<Problem, Fault>,
+}
+
+/// A reason why the device can't work.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Problem {
+    Program,
+    Status,
+    Stop,
+    HeatOff(Lane),
+}
+
+impl Panel {
+    pub(crate) fn new(id: DeviceId, facts: Facts, dir: PathBuf) -> Self {
+        let lanes = Mutex::new(Lanes::read_files(&dir, &facts.lanes));
+        let (preparing, events, is_held, needs_stop, state) = Default::default();
+        let panel = Self { id, facts, dir, lanes, preparing, events, is_held, needs_stop, state };
+        panel.require_stop();
+        panel
+    }
+
+    pub(crate) fn is_robot(&self) -> bool {
+        crate::config::is_robot(self.facts.kind)
+    }
+
+    pub(crate) fn require_stop(&self) {
+        self.needs_stop.send_replace(self.is_robot());
+    }
+
+    pub(crate) fn apply_status(&self, message: &Message) -> Result<(), Failure> {
+        let version = self.lanes.lock().version();
+        self.apply_polled_status(message, version)
+    }
+
+    /// Applies a status that was requested at this version of the lanes.
+    pub(crate) fn apply_polled_status(&self, message: &Message, version: u64) -> Result<(), Failure> {
+        self.apply_switches(message);
+        let Some(occupied) = &message.occupied else { return Ok(()) };
+        if let Some(lane) = occupied.iter().find(|lane| !self.facts.lanes.contains(lane)) {
+            return Err(Failure::bad_output(format!(
+                "occupied lists {lane}, but the lanes are {:?}",
+                self.facts.lanes
+            )));
+        }
+        let mut lanes = self.lanes.lock();
+        if lanes.version() == version {
+            lanes.apply_reading(Source::Sensor, occupied);
+        }
+        Ok(())
+    }
+
+    fn apply_switches(&self, message: &Message) {
+        let reported = &mut self.state.lock().reported;
+        reported.mode = message.mode.unwrap_or(reported.mode);
+        reported.estop = message.estop.unwrap_or(reported.estop);
+        if let Some(is_stopped) = message.stopped.filter(|_| !self.is_robot()) {
+            reported.condition = is_stopped.then_some(Condition::Stopped);
+        }
+        reported.telem = message.telem.clone().or(reported.telem.take());
+    }
+
+    /// Records that the status has been read, or that the machine has none.
+    pub(crate) fn confirm_status(&self) {
+        self.state.lock().has_status = true;
+        self.clear_problem(Problem::Status);
+    }
+
+    pub(crate) fn report_problem(&self, problem: Problem, failure: &Failure) {
+        let (code, remedy) = match problem {
+            Problem::Program => ("PROGRAM_FAILED", "its program runs"),
+            Problem::Status => ("STATUS_FAILED", "its status can be read"),
+            Problem::Stop => ("STOP_FAILED", "`stop` succeeds"),
+            Problem::HeatOff(_) => ("HEAT_OFF_FAILED", "`heat_off` succeeds"),
+        };
+        let fault = Fault { code: code.to_owned(), lvl: Level::Critical, task: None, detail: failure.to_string() };
+        if self.state.lock().problems.insert(problem, fault.clone()) != Some(fault) {
+            tracing::error!("Device {} accepts no work until {remedy}: {failure}", self.id);
+        }
+    }
+
+    pub(crate) fn clear_problem(&self, problem: Problem) {
+        if let Some(fault) = self.state.lock().problems.remove(&problem) {
+            tracing::info!("Device {} has recovered from {}", self.id, fault.code);
+        }
+    }
+
+    pub(crate) fn read_status(&self) -> Status {
+        let preparing = self.preparing.lock().clone();
+        let holds = preparing.map_or_else(|| self.lanes.lock().list_holds(), |hold| vec![hold]);
+        let state = self.state.lock();
+        let is_starting = *self.needs_stop.borrow() || !state.has_status;
+        Status {
+            mode: if is_starting { Mode::Startup } else { state.reported.mode },
+            condition: (!state.problems.is_empty()).then_some(Condition::Stopped).or(state.reported.condition),
+            errors: state.problems.values().cloned().collect(),
+            holds,
+            ..state.reported.clone()
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Executes the tasks of one lane, one at a time. A task that does not succeed ends only once the machine has confirmed a safe state.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use brigade_device::{DeviceEvent, End};
+use brigade_device_sim::sim::Deed;
+use brigade_protocol::{Action, DeviceKind, Lane, TaskStart, Verdict};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, sleep_until};
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use crate::driver::{Driver, Listener};
+use crate::handover::Handover;
+use crate::message::{Answer, Failure, Message, Request};
+use crate::panel::{Panel, Problem};
+use crate::world::World;
+use crate::{Error, belt};
+
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+const CANCELLED: &str = "CANCELLED";
+const WATCHDOG: &str = "WATCHDOG";
+
+pub(crate) struct Worker<'a> {
+    pub(crate) lane: Lane,
+    pub(crate) panel: &'a Arc<Panel>,
+    pub(crate) driver: &'a Driver,
+    /// Ovens that list this robot in `filled_by` or `emptied_by`.
+    pub(crate) ovens: &'a [Arc<Panel>],
+    pub(crate) world: &'a World,
+    pub(crate) shutdown: &'a CancellationToken,
+}
+
+pub(crate) enum Work {
+    Task { task: Box<TaskStart>, started_at: Instant, cancel: CancellationToken },
+    HeatOff,
+}
+
+impl Worker<'_> {
+    pub(crate) async fn serve_lane(self, mut queue: mpsc::Receiver<Work>) -> Result<(), Error> {
+        let mut needs_stop = self.panel.needs_stop.subscribe();
+        loop {
+            tokio::select! {
+                biased;
+                Some(work) = queue.recv() => match work {
+                    Work::Task { task, started_at, cancel } => self.run_task(*task, started_at, &cancel).await?,
+                    Work::HeatOff => self.secure_machine().await?,
+                },
+                () = self.shutdown.cancelled() => break,
+                () = async { drop(needs_stop.wait_for(|needs_stop| *needs_stop).await) } => self.secure_machine().await?,
+            }
+        }
+        let is_occupied = self.panel.read_status().holds.iter().any(|hold| hold.lane == self.lane);
+        if self.panel.is_robot() || is_occupied { self.secure_machine().await } else { Ok(()) }
+    }
+
+    async fn run_task(&self, task: TaskStart, started_at: Instant, cancel: &CancellationToken) -> Result<(), Error> {
+        let handover = Arc::new(Handover::new(task, self.panel.clone(), self.ovens, self.world.clone()));
+        let answer = tokio::select! {
+            biased;
+            () = cancel.cancelled() => Err(Failure::new(CANCELLED, "stopped on request")),
+            failure = wait_for_deadline(&handover, started_at) => Err(failure),
+            failure = belt::wait_for_standstill(self.panel) => Err(failure),
+            answer = self.perform_action(&handover, started_at) => answer,
+        };
+        let end = match answer {
+            Ok(message) => self.finish_task(&handover, &message),
+            Err(failure) => self.abort_task(&handover, failure).await?,
+        };
+        handover.release_destination();
+        self.panel.events.lock().push(DeviceEvent::Ended { attempt: handover.task.attempt.clone(), end });
+        Ok(())
+    }
+
+    async fn perform_action(&self, handover: &Arc<Handover>, started_at: Instant) -> Answer {
+        let request = Request::for_task(&self.panel.id, &handover.task);
+        info!("Device {} is starting {}", self.panel.id, handover.task.attempt.id);
+        handover.reserve_destination().await.map_err(|error| Failure::new("STATE_DIR", error.to_string()))?;
+        if *self.panel.needs_stop.borrow() {
+            return Err(Failure::unreachable("the program has failed"));
+        }
+        let message = self.driver.send_request(&request, &self.create_listener(handover.clone())).await?;
+        if handover.action == Action::Bake {
+            sleep_until(started_at + Duration::from_millis(handover.task.params.ms.unwrap_or(0))).await;
+        }
+        Ok(message)
+    }
+
+    fn create_listener(&self, handover: Arc<Handover>) -> Listener {
+        let panel = self.panel.clone();
+        Arc::new(move |message| {
+            if message.moved == Some(true) {
+                handover.record_move();
+            }
+            if let Some(pct) = message.pct {
+                panel
+                    .events
+                    .lock()
+                    .push(DeviceEvent::Progress { attempt: handover.task.attempt.clone(), pct: pct as u8 });
+            }
+            panel.apply_status(message)
+        })
+    }
+
+    fn finish_task(&self, handover: &Handover, message: &Message) -> End {
+        info!("Device {} finished {}", self.panel.id, handover.task.attempt.id);
+        handover.record_move();
+        belt::record_arrival(self.panel, self.lane);
+        let code = match (handover.action == Action::Inspect).then(|| message.verdict.unwrap_or(Verdict::Unsure)) {
+            Some(Verdict::Pass) => "PASS",
+            Some(Verdict::Unsure) => "UNSURE",
+            Some(Verdict::Fail) => {
+                self.world.report_deed(Deed::Rejected, &handover.task);
+                "FAIL"
+            }
+            None => "",
+        };
+        End::Finished { code: code.to_owned(), temp_dc: message.temp_dc.map(|dc| dc.round() as i32) }
+    }
+
+    async fn abort_task(&self, handover: &Handover, failure: Failure) -> Result<End, Error> {
+        warn!("Device {} did not finish {}: {failure}", self.panel.id, handover.task.attempt.id);
+        self.driver.abandon_action().await;
+        // A camera gets no further request that would reveal a hung program.
+        if handover.action == Action::Inspect && failure.code == WATCHDOG {
+            self.driver.restart_program().await;
+        }
+        self.secure_machine().await?;
+        handover.record_failure(&failure);
+        let Failure { code, detail, .. } = failure;
+        Ok(if code == CANCELLED { End::Cancelled } else { End::Failed { code, detail } })
+    }
+
+    /// Stops a robot, or switches off the heat of a slot. Gives up only during shutdown.
+    async fn secure_machine(&self) -> Result<(), Error> {
+        let (verb, problem) = match self.panel.facts.kind {
+            DeviceKind::BeforeOven | DeviceKind::AfterOven => ("stop", Problem::Stop),
+            DeviceKind::Oven => ("heat_off", Problem::HeatOff(self.lane)),
+            DeviceKind::Camera | DeviceKind::Human => return Ok(()),
+        };
+        while let Err(failure) = self.driver.send_control(verb, self.lane).await {
+            self.panel.report_problem(problem, &failure);
+            if self.shutdown.is_cancelled() {
+                return Err(Error::NotStopped(self.panel.id.clone()));
+            }
+            sleep(RETRY_INTERVAL).await;
+        }
+        self.panel.clear_problem(problem);
+        self.panel.needs_stop.send_replace(false);
+        Ok(())
+    }
+}
+
+/// The watchdog of rule 9. A bake is exempt until its pizza would burn.
+async fn wait_for_deadline(handover: &Handover, started_at: Instant) -> Failure {
+    let TaskStart { params, max_ms, .. } = &handover.task;
+    let (code, ms) = match handover.action == Action::Bake {
+        true => ("OVERDUE", params.ms.unwrap_or(0).saturating_add(params.window_ms.unwrap_or(0))),
+        false => (WATCHDOG, max_ms.unwrap_or(0)),
+    };
+    sleep(Duration::from_millis(ms).saturating_sub(started_at.elapsed())).await;
+    Failure::new(code, format!("no answer within {ms} ms"))
+}

@@ -1,0 +1,156 @@
+//! `brigade robot`: connects a robot, an oven or a camera to a kitchen. The adapter itself is in crates/adapter.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::{Context, Result, bail, ensure};
+use brigade_adapter::{Cell, Machine, discover_kitchen, run_cell};
+use clap::ValueEnum;
+use serde_json::json;
+
+use crate::protocol::{DeviceId, DeviceKind, Id, Lane};
+use crate::{shutdown, telemetry};
+
+const DEMO: &str = "demo";
+
+#[derive(clap::Args)]
+pub struct Args {
+    /// Kind of machine
+    #[arg(long, required_unless_present = "file")]
+    kind: Option<Kind>,
+    /// Device ID [default: the kind]
+    #[arg(long, conflicts_with = "file")]
+    name: Option<DeviceId>,
+    /// File from `brigade ctl devices enrol`, or a cell of several devices
+    #[arg(long, alias = "line")]
+    file: Option<PathBuf>,
+    /// Run `COMMAND ACTION` for each action; exit code 0 means done
+    #[arg(long, value_name = "COMMAND", group = "form")]
+    exec: Option<String>,
+    /// Exchange JSON lines with one long-running program
+    #[arg(long, value_name = "COMMAND", group = "form")]
+    lines: Option<String>,
+    /// Send `POST URL/ACTION` for each action
+    #[arg(long, value_name = "URL", group = "form")]
+    http: Option<String>,
+    /// Command that stops the robot, and succeeds once it stands still [default: the action `stop`]
+    #[arg(long, value_name = "COMMAND")]
+    stop: Option<String>,
+    /// Command that prints the sensors' status, such as {"occupied": [0]}
+    #[arg(long, value_name = "COMMAND")]
+    status: Option<String>,
+    /// Oven slots or camera views, separated by commas
+    #[arg(long, value_delimiter = ',', default_value = "0", conflicts_with = "file")]
+    lanes: Vec<Lane>,
+    /// Broker URLs, separated by commas [default: from --file, or mqtt://127.0.0.1:1883]
+    #[arg(long, value_name = "URL", value_delimiter = ',')]
+    broker: Vec<String>,
+    /// Kitchen name [default: from --file or the broker, or demo]
+    #[arg(long)]
+    kitchen: Option<Id>,
+    /// Share pizzas with simulated devices; automatic in the kitchen `demo`
+    #[arg(long)]
+    simulated: bool,
+    /// Directory that records occupied lanes [default: ~/.local/state/brigade]
+    #[arg(long, value_name = "DIR")]
+    state_dir: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Kind {
+    #[value(alias = "robot.before_oven")]
+    BeforeOven,
+    #[value(alias = "robot.after_oven")]
+    AfterOven,
+    Oven,
+    Camera,
+}
+
+impl Kind {
+    /// Returns the protocol's kind, and the default device ID.
+    fn describe(self) -> (DeviceKind, &'static str) {
+        match self {
+            Self::BeforeOven => (DeviceKind::BeforeOven, "before-oven"),
+            Self::AfterOven => (DeviceKind::AfterOven, "after-oven"),
+            Self::Oven => (DeviceKind::Oven, "oven"),
+            Self::Camera => (DeviceKind::Camera, "camera"),
+        }
+    }
+}
+
+/// Runs the adapter until SIGTERM.
+pub async fn run(args: Args) -> ExitCode {
+    match args.build_cell() {
+        Ok(cell) => super::exit_code(args.connect_cell(cell).await),
+        Err(error) => {
+            eprintln!("brigade: {}", super::format_error(&error));
+            ExitCode::from(2)
+        }
+    }
+}
+
+impl Args {
+    async fn connect_cell(&self, mut cell: Cell) -> Result<()> {
+        telemetry::start(&telemetry::Options::default());
+        let (stop, state_dir) = (shutdown::on_signals()?, self.find_state_dir()?);
+        if self.kitchen.is_none() && self.file.is_none() {
+            let Some(found) = stop.run_until_cancelled(discover_kitchen(&cell.line.brokers)).await else {
+                return Ok(());
+            };
+            cell.line.kitchen = found?.unwrap_or(cell.line.kitchen);
+        }
+        cell.is_simulated = self.simulated || (is_open(&cell) && cell.line.kitchen.as_str() == DEMO);
+        Ok(run_cell(&cell, &state_dir, &stop).await?)
+    }
+
+    fn build_cell(&self) -> Result<Cell> {
+        let mut cell = match &self.file {
+            Some(path) => Cell::read_file(path)?,
+            None => self.describe_device()?,
+        };
+        let has_kind = |kind: Kind| cell.line.devices.iter().all(|device| device.kind == kind.describe().0);
+        ensure!(self.kind.is_none_or(has_kind), "--kind differs from the kind in the file: omit --kind");
+        ensure!(!self.simulated || is_open(&cell), "--simulated works only for devices without keys");
+        cell.line.kitchen = self.kitchen.clone().unwrap_or(cell.line.kitchen);
+        if !self.broker.is_empty() {
+            cell.line.brokers.clone_from(&self.broker);
+        }
+        self.set_commands(&mut cell.machines)?;
+        cell.check()?;
+        Ok(cell)
+    }
+
+    fn describe_device(&self) -> Result<Cell> {
+        let (kind, name) = self.kind.context("specify --kind or --file")?.describe();
+        let device =
+            json!({ "id": self.name.as_ref().map_or(name, DeviceId::as_str), "kind": kind, "lanes": self.lanes });
+        let file = json!({ "kitchen": DEMO, "brokers": ["mqtt://127.0.0.1:1883"], "device": [device] });
+        Ok(Cell::parse(&toml::to_string(&file)?)?)
+    }
+
+    fn set_commands(&self, machines: &mut [Machine]) -> Result<()> {
+        let given = [&self.exec, &self.lines, &self.http, &self.stop, &self.status];
+        if given.iter().all(|command| command.is_none()) {
+            return Ok(());
+        }
+        let [Machine { exec, lines, http, stop, status, dir, .. }] = machines else {
+            bail!("the file must have exactly one device, or contain each device's commands");
+        };
+        for (field, command) in [exec, lines, http, stop, status].into_iter().zip(given) {
+            ensure!(field.is_none(), "specify commands either in the file or as options, not both");
+            field.clone_from(command);
+        }
+        *dir = None;
+        Ok(())
+    }
+
+    fn find_state_dir(&self) -> Result<PathBuf> {
+        let base = std::env::var_os("XDG_STATE_HOME").map(PathBuf::from).filter(|dir| dir.is_absolute());
+        let base = base.or_else(|| Some(std::env::home_dir()?.join(".local/state")));
+        self.state_dir.clone().or(base.map(|dir| dir.join("brigade"))).context("no home directory: specify --state-dir")
+    }
+}
+
+fn is_open(cell: &Cell) -> bool {
+    cell.line.controller_keys.is_empty() && cell.line.devices.iter().all(|device| device.key.is_none())
+}
