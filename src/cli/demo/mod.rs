@@ -4,6 +4,7 @@
 //! The result relies as little as possible on the controllers, which supply only each order's status. Burnt, duplicate and lost
 //! pizzas are counted from the devices' record of physical events, and accepted orders are counted by the client.
 
+mod invitation;
 mod pool;
 mod report;
 
@@ -118,6 +119,7 @@ async fn cook_orders(args: &Args, site: &Site, processes: &mut Processes, stop: 
     say("Waiting for the replicas to elect a leader, and for the devices to connect");
     let line = wait_until_open(&client, site, processes, stop).await?;
     say(&format!("The kitchen is open: its API is at {}", site.apis().join(" ")));
+    invitation::invite_devices(args, site);
     let began_ms = boottime_ms();
     let placed = client.place_orders(args.orders, args.pizzas).await?;
     say(&format!("The kitchen accepted {} orders with {} pizzas", placed.len(), pizzas_in(&placed)));
@@ -133,6 +135,10 @@ async fn cook_orders(args: &Args, site: &Site, processes: &mut Processes, stop: 
             false => String::new(),
         };
         say(&format!("  brigade ctl --api {}{token} status", site.apis().join(",")));
+        if !args.closed {
+            invitation::invite_devices(args, site);
+            invitation::suggest_order(site);
+        }
         stop.cancelled().await;
     }
     Ok(report)

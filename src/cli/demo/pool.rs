@@ -128,6 +128,7 @@ async fn cook_orders(
     for kitchen in kitchens.iter_mut() {
         wait_until_open(&kitchen.client, &kitchen.site, &mut kitchen.processes, stop).await?;
         say(&format!("{} is open: its API is at {}", kitchen.name, kitchen.site.apis().join(" ")));
+        super::invitation::invite_devices(args, &kitchen.site);
     }
     let menu = wait_for_menu(backend).await?;
     let placed = place(args, backend, &menu).await?;

@@ -108,10 +108,22 @@ impl std::fmt::Display for Report {
         writeln!(f, "  orders   {accepted} accepted, {completed} completed, {failed} failed, {cancelled} cancelled")?;
         writeln!(f, "  pizzas   {} delivered, {} remade", self.pizzas_delivered, self.remade)?;
         let (time, bound, share) = (self.makespan_s, self.lower_bound_s, 100.0 * self.efficiency);
-        writeln!(f, "  time     {time:.1} s; no schedule can take less than {bound:.1} s (efficiency {share:.0}%)")?;
+        // The bound does not hold for devices that join later, or that are faster than their recipes.
+        match time >= bound {
+            true => writeln!(
+                f,
+                "  time     {time:.1} s; no schedule can take less than {bound:.1} s (efficiency {share:.0}%)"
+            )?,
+            false => writeln!(f, "  time     {time:.1} s")?,
+        }
         if self.failovers > 0 {
             let spans: Vec<String> = self.failover_ms.iter().map(u64::to_string).collect();
-            writeln!(f, "  leaders  {} killed; next instruction after {} ms", self.failovers, spans.join(", "))?;
+            writeln!(
+                f,
+                "  leaders  {} killed; next instruction after {} ms, including idle time",
+                self.failovers,
+                spans.join(", ")
+            )?;
         }
         match self.is_good() {
             true => writeln!(f, "  result   nothing lost, nothing made twice, nothing burnt"),
@@ -125,4 +137,15 @@ fn recipes(placed: &[Placed], speed: u64) -> Vec<Recipe> {
     let menu = built_in_menu();
     let named = |name: &String| menu.iter().find(|r| r.id.as_str() == name).map(|r| r.sped_up(speed));
     placed.iter().flat_map(|order| &order.items).filter_map(named).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn report_faster_than_bound_omits_efficiency() {
+        let report = Report { makespan_s: 154.1, lower_bound_s: 169.0, efficiency: 1.1, ..Report::default() };
+        assert!(report.to_string().contains("154.1 s\n"), "{report}");
+    }
 }

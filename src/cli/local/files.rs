@@ -157,6 +157,10 @@ impl Site {
         &self.name
     }
 
+    pub fn brokers(&self) -> &[String] {
+        &self.brokers
+    }
+
     /// Returns the path of a node's configuration.
     pub fn node_config(&self, node: u64) -> PathBuf {
         self.dir.join(format!("node{node}.toml"))
