@@ -13,7 +13,7 @@ ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long simulate chaos fleet power conform api-test page monitoring mutants \
+	long simulate chaos fleet power conform adapter-test api-test page monitoring mutants \
 	bench bench-schedule bench-system bench-archive \
 	release-build image deb compose-test kubernetes-test package-test
 
@@ -71,6 +71,9 @@ power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
 
 conform: deps ## Test the conformance kit with 87 devices that each break one rule
 	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --include-ignored --nocapture
+
+adapter-test: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
+	ADAPTER_SEED=$(SEED) $(TEST) --test robot -- --ignored --nocapture --test-threads 1
 
 api-test: build ## Send generated requests to the kitchen's and the backend's API: SECONDS=120 SEED=7
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) scripts/api-test

@@ -4,6 +4,8 @@
 
 #[path = "enrol/copies.rs"]
 mod copies;
+#[path = "enrol/adapter.rs"]
+mod adapter;
 #[path = "enrol/format.rs"]
 mod format;
 #[path = "enrol/keys.rs"]

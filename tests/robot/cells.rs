@@ -1,0 +1,73 @@
+//! Tests an oven without a sensor, which learns its content from its robots.
+
+use brigade::protocol::{Action, After, TaskStart, TaskState};
+
+use crate::rig::Rig;
+use crate::session_controller::{Controller, task};
+
+const CELL: &str = "device = [
+    { id = 'arm', kind = 'robot.before_oven', exec = 'sh machine.sh' },
+    { id = 'arm2', kind = 'robot.after_oven', exec = 'sh machine.sh' },
+    { id = 'oven1', kind = 'oven', exec = 'sh machine.sh', filled_by = ['arm'], emptied_by = ['arm2'] },
+]";
+
+/// Returns a cell with a prepared pizza and a waiting bake. `cases` are branches of the script's `case` statement.
+async fn prepare_pizza(cases: &str, window_ms: u64) -> (Rig, Controller) {
+    let rig = Rig::start(CELL, &format!("echo $1 >>calls; case $1 in {cases} esac"));
+    let mut controller = rig.connect_controller().await;
+    controller.run_action("arm", Action::Prep).await;
+    controller.wait_until_ready("oven1").await;
+    let mut bake = TaskStart { after: Some(After::loaded(0)), ..task("bake", Action::Bake, 300) };
+    bake.params.window_ms = Some(window_ms);
+    controller.start("oven1", bake);
+    controller.until_task("oven1", "1.0.0-bake", TaskState::Waiting).await;
+    (rig, controller)
+}
+
+#[tokio::test]
+async fn oven_without_sensor_follows_its_robots() {
+    let (_rig, mut controller) = prepare_pizza(r#"load) echo '{"moved": true}'; sleep 120;;"#, 60_000).await;
+    controller.start("arm", task("load", Action::Load, 1));
+    controller.until_task("oven1", "1.0.0-bake", TaskState::Finished).await;
+    let bake = &controller.states["oven1"].tasks[0];
+    assert!(bake.ended_up.unwrap() - bake.began_up.unwrap() >= 300, "{bake:?}");
+    controller.run_action("arm2", Action::Unload).await;
+    assert_eq!(controller.states["arm2"].holds[0].pizza, "1.0.0".parse().ok());
+    controller.wait_for_state("oven1", |state| state.holds.is_empty()).await;
+}
+
+#[tokio::test]
+async fn failed_load_blocks_slot_without_baking() {
+    let (rig, mut controller) = prepare_pizza("load) exit 1;;", 60_000).await;
+    controller.run_action("arm", Action::Load).await;
+    let state = controller.wait_for_state("oven1", |state| !state.holds.is_empty()).await;
+    assert_eq!(state.tasks[0].st, TaskState::Waiting);
+    std::fs::remove_file(rig.path("k1/oven1/occupied-0")).unwrap();
+    controller.wait_for_state("oven1", |state| state.holds.is_empty()).await;
+}
+
+#[tokio::test]
+async fn failed_load_with_pizza_in_gripper_leaves_slot_empty() {
+    let (rig, mut controller) = prepare_pizza(r#"load) echo '{"failed": "BLOCKED", "holds": true}';;"#, 60_000).await;
+    assert_eq!(controller.run_action("arm", Action::Load).await.code, "BLOCKED");
+    assert_eq!(controller.states["arm"].holds[0].pizza, "1.0.0".parse().ok());
+    assert!(!rig.path("k1/oven1/occupied-0").exists());
+}
+
+#[tokio::test]
+async fn kill_during_load_makes_slot_overdue() {
+    let (mut rig, mut controller) = prepare_pizza("load) sleep 120;;", 60_000).await;
+    controller.start("arm", task("load", Action::Load, 1));
+    controller.until("the load", |_| rig.read_file("calls").contains("load").then_some(())).await;
+    rig.restart_adapter();
+    controller.wait_for_state("oven1", |state| state.errors.iter().any(|error| error.code == "OVERDUE")).await;
+    controller.until("heat_off", |_| rig.read_file("calls").contains("heat_off").then_some(())).await;
+}
+
+#[tokio::test]
+async fn hanging_bake_switches_heat_off_after_window() {
+    let (rig, mut controller) = prepare_pizza("bake) sleep 120;;", 100).await;
+    controller.run_action("arm", Action::Load).await;
+    controller.until_task("oven1", "1.0.0-bake", TaskState::Failed).await;
+    assert!(rig.read_file("calls").contains("heat_off"));
+}

@@ -1,0 +1,74 @@
+//! Runs the conformance kit against the adapter, with `--still` answered by the machine.
+
+use brigade::protocol::signature::SigningKey;
+use brigade::tls::Dialer;
+use brigade_conform::{Finding, Hand, Hands, Options, Report};
+use futures::future::join_all;
+
+use crate::arm::{Arm, FORMS};
+use crate::rig::Rig;
+
+const STANDSTILL_RULES: [&str; 3] = ["R1.4", "R9.2", "R10.1"];
+
+#[tokio::test]
+async fn adapter_in_each_form_reports_only_at_standstill() {
+    for report in join_all(FORMS.map(|form| check_adapter("robot.before_oven", form, "", &STANDSTILL_RULES))).await {
+        assert!(report.failed().is_empty() && report.skipped().is_empty(), "{}", describe_report(&report));
+    }
+}
+
+#[tokio::test]
+async fn report_before_standstill_fails_conformance() {
+    let rules = ["R9.2", "R10.1"];
+    let report = check_adapter("robot.before_oven", "http", "stop = 'true'", &rules).await;
+    assert_eq!(report.failed(), rules, "{}", describe_report(&report));
+}
+
+#[tokio::test]
+#[ignore = "takes minutes; `make adapter-test` runs it"]
+async fn adapter_of_each_kind_and_form_follows_every_rule() {
+    let kinds =
+        [("robot.before_oven", ""), ("robot.after_oven", ""), ("oven", "status = 'cat sensor'"), ("camera", "")];
+    let check = async |(kind, more), form| {
+        let report = check_adapter(kind, form, more, &[]).await;
+        eprint!("{kind} --{form}, skipped {:?}\n{}", report.skipped(), report.summary());
+        report
+    };
+    for report in join_all(kinds.into_iter().flat_map(|kind| FORMS.map(|form| check(kind, form)))).await {
+        assert!(report.failed().is_empty(), "{}", describe_report(&report));
+    }
+}
+
+fn describe_report(report: &Report) -> String {
+    report.findings.iter().map(Finding::lines).collect()
+}
+
+async fn check_adapter(kind: &str, form: &str, more: &str, only: &[&str]) -> Report {
+    let (arm, key) = (Arm::start(), "01".repeat(32).parse::<SigningKey>().unwrap());
+    let device = format!("[[device]]\nid = 'arm'\nkind = '{kind}'\n{}{more}", arm.describe_form(form));
+    let rig = Rig::start(&format!("hb_ms = 400\ncontroller_keys = ['{}']\n{device}", key.public_key()), "");
+    rig.write_file("sensor", r#"{"occupied": []}"#);
+    let options = Options {
+        broker: rig.broker.url(),
+        credentials: None,
+        signing_key: Some(key),
+        dialer: Dialer::plain(),
+        kitchen: "k1".parse().unwrap(),
+        device: "arm".parse().unwrap(),
+        only: only.iter().map(ToString::to_string).collect(),
+        patience_ms: 30_000,
+    };
+    brigade_conform::run(options, create_hands(rig, kind.starts_with("robot").then_some(arm)), |_| {}).await.unwrap()
+}
+
+fn create_hands(mut rig: Rig, arm: Option<Arm>) -> Hands {
+    let sense = |lanes| Hand::Command(format!(r#"echo '{{"occupied": {lanes}}}' >{:?}"#, rig.path("sensor")));
+    let (load, clear) = (sense("[0]"), sense("[]"));
+    let watch =
+        |arm: Arm| Hand::Call(Box::new(move || if arm.is_moving() { Err("moving".to_owned()) } else { Ok(()) }));
+    let power_cycle = Hand::Call(Box::new(move || {
+        rig.restart_adapter();
+        Ok(())
+    }));
+    Hands { power_cycle, load, clear, still: arm.map(watch).unwrap_or_default() }
+}

@@ -1,0 +1,59 @@
+//! Follows the demo's instructions, as a newcomer would.
+
+use std::process::Command;
+
+use crate::process::{Kitchen, Process, brigade, run, wait_for};
+
+/// Ends the demo with SIGTERM, so that it stops its own processes.
+struct Demo(Process);
+
+impl Drop for Demo {
+    fn drop(&mut self) {
+        let pid = rustix::process::Pid::from_raw(self.0.id().cast_signed()).unwrap();
+        let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
+        wait_for("the demo to exit", || (!self.0.is_running()).then_some(()));
+    }
+}
+
+#[test]
+fn commands_printed_by_demo_make_script_cook() {
+    let dir = tempfile::tempdir().unwrap();
+    let find_line = |log: &str, text: &str| {
+        let read = || std::fs::read_to_string(dir.path().join(log)).unwrap_or_default();
+        wait_for(text, || {
+            read()
+                .split_inclusive('\n')
+                .find(|line| line.contains(text) && line.ends_with('\n'))
+                .map(|line| line.trim().to_owned())
+        })
+    };
+    let paste = |line: &str| {
+        let mut command = Command::new("sh");
+        command.args(["-c", &format!("exec {line}")]).env("XDG_STATE_HOME", dir.path()).env_remove("RUST_LOG");
+        command
+    };
+    let _demo = Demo(Process::start(brigade(&["demo", "--orders", "1", "--speed", "40"]), &dir.path().join("demo")));
+    let _robot = Process::start(paste(&find_line("demo", " robot --kind ")), &dir.path().join("robot"));
+    find_line("robot", "is connected to kitchen demo");
+    let place = find_line("demo", " orders place ");
+    assert_eq!(run(paste(&format!("{place} --id mine"))).code(), 0);
+    find_line("robot", "printed: load");
+    let show = place.replace("place --recipe margherita", "show mine --json");
+    let is_ready =
+        |text: String| serde_json::from_str::<serde_json::Value>(&text).is_ok_and(|order| order["status"] == "READY");
+    wait_for("the order to be READY", || is_ready(run(paste(&show)).stdout).then_some(()));
+}
+
+#[test]
+fn own_oven_bakes_pizza_from_simulated_robots() {
+    let kitchen = Kitchen::open().with_devices();
+    let mut oven = brigade(&["robot", "--kind", "oven", "--broker", &kitchen.node.broker, "--simulated"]);
+    oven.env("XDG_STATE_HOME", kitchen.dir.path());
+    let _oven = Process::start(oven, &kitchen.dir.path().join("oven.log"));
+    wait_for("the oven to find the kitchen", || (kitchen.devices().len() == 12).then_some(()));
+    for oven in ["oven1", "oven2", "oven3", "oven4"] {
+        assert_eq!(run(brigade(&["ctl", "--api", &kitchen.api(), "devices", "drain", oven])).code(), 0);
+    }
+    kitchen.order("a");
+    kitchen.wait_until_ready("a");
+}
