@@ -1,6 +1,6 @@
 //! Tests an oven without a sensor, which learns its content from its robots.
 
-use brigade::protocol::{Action, After, TaskStart, TaskState};
+use brigade::protocol::{Action, After, Mode, TaskStart, TaskState};
 
 use crate::rig::Rig;
 use crate::session_controller::{Controller, task};
@@ -70,4 +70,18 @@ async fn hanging_bake_switches_heat_off_after_window() {
     controller.run_action("arm", Action::Load).await;
     controller.until_task("oven1", "1.0.0-bake", TaskState::Failed).await;
     assert!(rig.read_file("calls").contains("heat_off"));
+    assert_eq!(controller.states["oven1"].errors[0].code, "OVERDUE");
+    controller.run_action("arm2", Action::Discard).await;
+    controller.wait_until_ready("oven1").await;
+}
+
+#[tokio::test]
+async fn lines_oven_stays_in_startup_until_first_message() {
+    let script = r#"until [ -e go ]; do sleep 0.02; done; echo '{"estop": false}'; read -r _"#;
+    let cell = CELL.replacen("sh machine.sh", "true", 2).replace("'oven', exec", "'oven', lines");
+    let rig = Rig::start(&cell, script);
+    let mut controller = rig.connect_controller().await;
+    assert_eq!(controller.wait_for_state("oven1", |state| state.fence.epoch.0 > 0).await.mode, Mode::Startup);
+    rig.write_file("go", "");
+    controller.wait_until_ready("oven1").await;
 }

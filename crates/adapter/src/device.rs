@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use brigade_device::{Device, DeviceEvent, End, Session, Status};
-use brigade_protocol::{Attempt, Facts, Id, Lane, Millis, TaskStart};
+use brigade_protocol::{Action, Attempt, Facts, Hold, Id, Lane, Millis, TaskStart};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -96,6 +96,8 @@ impl Device for Adapter {
     fn start(&mut self, _now: Millis, task: &TaskStart) {
         let (lane, attempt, cancel) = (task.lane, task.attempt.clone(), self.shutdown.child_token());
         self.latest_tasks.insert(lane, (attempt.clone(), cancel.clone()));
+        let preparing =
+            (task.act.known() == Some(Action::Prep)).then(|| Hold { lane, pizza: Some(task.pizza.clone()) });
         let task = Box::new(self.add_default_times(task.clone()));
         // A task must start now or never, because its lease expires. It can't wait for a stop to succeed.
         if *self.panel.needs_stop.borrow()
@@ -103,6 +105,8 @@ impl Device for Adapter {
         {
             let end = End::Failed { code: "UNREACHABLE".to_owned(), detail: "the machine is not ready".to_owned() };
             self.panel.events.lock().push(DeviceEvent::Ended { attempt, end });
+        } else {
+            *self.panel.preparing.lock() = preparing;
         }
     }
 

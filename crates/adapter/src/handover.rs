@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use brigade_device_sim::sim::Deed;
-use brigade_protocol::{Action, Hold, Lane, TaskStart};
+use brigade_protocol::{Action, Lane, TaskStart};
 
 use crate::lanes::{Content, Source};
 use crate::message::Failure;
@@ -38,7 +38,6 @@ impl Handover {
         let Some((panel, lane)) = self.find_destination() else { return Ok(()) };
         panel.lanes.lock().expect_pizza(lane, Some(self.task.pizza.clone()))?;
         if self.action == Action::Prep {
-            *panel.preparing.lock() = Some(Hold { lane, pizza: Some(self.task.pizza.clone()) });
             self.set_gripper(self.name_pizza());
         }
         let dir = panel.dir.clone();

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use brigade_protocol::{Hold, Id, Lane};
+use brigade_protocol::{Fault, Hold, Id, Lane, Level};
 
 pub(crate) struct Lanes {
     places: BTreeMap<Lane, Place>,
@@ -39,6 +39,7 @@ struct Place {
     expected: Option<Id>,
     /// Time at which the pizza falls off a conveyor.
     falls_at: Option<Instant>,
+    is_overdue: bool,
     file: PathBuf,
     has_file: bool,
 }
@@ -47,7 +48,17 @@ impl Lanes {
     pub(crate) fn read_files(dir: &Path, lanes: &[Lane]) -> Self {
         let create = |lane: &Lane| {
             let file = dir.join(format!("occupied-{lane}"));
-            (*lane, Place { content: Content::Empty, expected: None, falls_at: None, file, has_file: false })
+            (
+                *lane,
+                Place {
+                    content: Content::Empty,
+                    expected: None,
+                    falls_at: None,
+                    is_overdue: false,
+                    file,
+                    has_file: false,
+                },
+            )
         };
         let mut lanes = Self { places: lanes.iter().map(create).collect(), source: Source::Memory, version: 0 };
         lanes.follow_files();
@@ -73,6 +84,21 @@ impl Lanes {
     pub(crate) fn remove_fallen_pizzas(&mut self) {
         let fallen = self.places.values_mut().filter(|place| place.falls_at.is_some_and(|at| at <= Instant::now()));
         fallen.for_each(|place| place.store_content(Content::Empty));
+    }
+
+    /// Marks a slot whose bake has outlasted its window. The session watches only the windows of finished bakes.
+    pub(crate) fn mark_overdue(&mut self, lane: Lane) {
+        if let Some(place) = self.places.get_mut(&lane) {
+            place.is_overdue = place.content != Content::Empty;
+        }
+    }
+
+    pub(crate) fn list_overdue(&self) -> Vec<Fault> {
+        let describe = |(lane, _)| {
+            let detail = format!("slot {lane} was not emptied in time");
+            Fault { code: "OVERDUE".to_owned(), lvl: Level::Critical, task: None, detail }
+        };
+        self.places.iter().filter(|(_, place)| place.is_overdue).map(describe).collect()
     }
 
     pub(crate) fn version(&self) -> u64 {
@@ -132,6 +158,7 @@ impl Lanes {
 
 impl Place {
     fn store_content(&mut self, content: Content) {
+        self.is_overdue &= content != Content::Empty;
         (self.content, self.falls_at) = (content, None);
         if let Err(error) = self.update_file() {
             tracing::warn!("The adapter can't update {}: {error}", self.file.display());

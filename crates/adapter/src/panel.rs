@@ -24,6 +24,8 @@ pub(crate) struct Panel {
     pub(crate) is_held: watch::Sender<bool>,
     /// True while a robot may still be executing a request from an earlier process.
     pub(crate) needs_stop: watch::Sender<bool>,
+    /// True once the machine has sent any message.
+    pub(crate) has_spoken: watch::Sender<bool>,
     state: Mutex<State>,
 }
 
@@ -46,8 +48,8 @@ pub(crate) enum Problem {
 impl Panel {
     pub(crate) fn new(id: DeviceId, facts: Facts, dir: PathBuf) -> Self {
         let lanes = Mutex::new(Lanes::read_files(&dir, &facts.lanes));
-        let (preparing, events, is_held, needs_stop, state) = Default::default();
-        let panel = Self { id, facts, dir, lanes, preparing, events, is_held, needs_stop, state };
+        let (preparing, events, is_held, needs_stop, has_spoken, state) = Default::default();
+        let panel = Self { id, facts, dir, lanes, preparing, events, is_held, needs_stop, has_spoken, state };
         panel.require_stop();
         panel
     }
@@ -68,6 +70,7 @@ impl Panel {
     /// Applies a status that was requested at this version of the lanes.
     pub(crate) fn apply_polled_status(&self, message: &Message, version: u64) -> Result<(), Failure> {
         self.apply_switches(message);
+        self.has_spoken.send_replace(true);
         let Some(occupied) = &message.occupied else { return Ok(()) };
         if let Some(lane) = occupied.iter().find(|lane| !self.facts.lanes.contains(lane)) {
             return Err(Failure::bad_output(format!(
@@ -120,12 +123,13 @@ impl Panel {
     pub(crate) fn read_status(&self) -> Status {
         let preparing = self.preparing.lock().clone();
         let holds = preparing.map_or_else(|| self.lanes.lock().list_holds(), |hold| vec![hold]);
+        let overdue = self.lanes.lock().list_overdue();
         let state = self.state.lock();
         let is_starting = *self.needs_stop.borrow() || !state.has_status;
         Status {
             mode: if is_starting { Mode::Startup } else { state.reported.mode },
             condition: (!state.problems.is_empty()).then_some(Condition::Stopped).or(state.reported.condition),
-            errors: state.problems.values().cloned().collect(),
+            errors: state.problems.values().cloned().chain(overdue).collect(),
             holds,
             ..state.reported.clone()
         }

@@ -20,6 +20,7 @@ use crate::{Error, belt};
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 const CANCELLED: &str = "CANCELLED";
+const OVERDUE: &str = "OVERDUE";
 const WATCHDOG: &str = "WATCHDOG";
 
 pub(crate) struct Worker<'a> {
@@ -121,6 +122,9 @@ impl Worker<'_> {
 
     async fn abort_task(&self, handover: &Handover, failure: Failure) -> Result<End, Error> {
         warn!("Device {} did not finish {}: {failure}", self.panel.id, handover.task.attempt.id);
+        if handover.action == Action::Bake && failure.code == OVERDUE {
+            self.panel.lanes.lock().mark_overdue(self.lane);
+        }
         self.driver.abandon_action().await;
         // A camera gets no further request that would reveal a hung program.
         if handover.action == Action::Inspect && failure.code == WATCHDOG {
@@ -156,7 +160,7 @@ impl Worker<'_> {
 async fn wait_for_deadline(handover: &Handover, started_at: Instant) -> Failure {
     let TaskStart { params, max_ms, .. } = &handover.task;
     let (code, ms) = match handover.action == Action::Bake {
-        true => ("OVERDUE", params.ms.unwrap_or(0).saturating_add(params.window_ms.unwrap_or(0))),
+        true => (OVERDUE, params.ms.unwrap_or(0).saturating_add(params.window_ms.unwrap_or(0))),
         false => (WATCHDOG, max_ms.unwrap_or(0)),
     };
     sleep(Duration::from_millis(ms).saturating_sub(started_at.elapsed())).await;

@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use brigade_protocol::DeviceKind;
+
 use super::{Driver, Form, Listener, limit_time};
 use crate::message::{Failure, Request};
 use crate::panel::Problem;
@@ -18,7 +20,7 @@ impl Driver {
         let (mut failures, mut has_status) = (0, false);
         loop {
             match limit_time(self.read_status(has_status)).await.flatten() {
-                Ok(false) => return self.panel.confirm_status(),
+                Ok(false) => return self.confirm_without_status().await,
                 Ok(true) => {
                     (failures, has_status) = (0, true);
                     self.panel.confirm_status();
@@ -28,6 +30,18 @@ impl Driver {
             }
             tokio::time::sleep(INTERVAL).await;
         }
+    }
+
+    /// An oven gets no `stop` that would show that its program is running. A timed unload could then deliver a raw pizza.
+    async fn confirm_without_status(&self) {
+        if matches!(self.form, Form::Lines(_)) && self.panel.facts.kind == DeviceKind::Oven {
+            tracing::info!(
+                r#"Device {} is ready once its program prints a status, such as {{"mode": "AUTOMATIC"}}"#,
+                self.panel.id
+            );
+            let _ = self.panel.has_spoken.subscribe().wait_for(|has_spoken| *has_spoken).await;
+        }
+        self.panel.confirm_status();
     }
 
     /// Returns false if the machine does not offer a status, and none is expected.
