@@ -43,7 +43,7 @@ impl Arm {
         let bridge = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/robot/bridge.py");
         match form {
             "http" => format!("http = 'http://{}'\n", self.address),
-            _ => format!("{form} = 'exec python3 -S \"{bridge}\" {}'\n", self.address),
+            _ => format!("{form} = 'exec /usr/bin/python3 -S \"{bridge}\" {}'\n", self.address),
         }
     }
 }
