@@ -1,0 +1,8 @@
+"""Connect robots, ovens and cameras to a Brigade kitchen, and order pizzas from it."""
+
+from .api import ApiError, Kitchen, Order, Quote
+from .devices import Camera, Device, Oven, Robot, Status, Verdict
+from .job import Failed, Job, Stopped
+from .lines import run
+
+__all__ = ["ApiError", "Camera", "Device", "Failed", "Job", "Kitchen", "Order", "Oven", "Quote", "Robot", "Status", "Stopped", "Verdict", "run"]

@@ -1,0 +1,119 @@
+"""A client for a kitchen's HTTP API. It never repeats a request that could take effect twice, and never follows a redirect."""
+
+import http.client
+import json
+import ssl
+import time
+from collections.abc import Sequence
+from contextlib import closing
+from typing import Any, TypedDict, cast
+from urllib.parse import quote, urlsplit
+
+PAUSE_SECONDS = 0.2
+ATTEMPT_SECONDS = 10
+
+
+class OptionalOrderFields(TypedDict, total=False):
+    promised_in_ms: int | None
+    reason: str | None
+
+
+class Order(OptionalOrderFields):
+    """The main fields of an order. `/openapi.json` describes all of them."""
+
+    id: str
+    number: int
+    status: str
+    items: list[str]
+    pizzas: list[dict[str, Any]]
+    promised_at: str
+
+
+class Quote(TypedDict):
+    ready_in_p50_ms: int
+    ready_in_p95_ms: int
+    pizzas_ahead: int
+    in_time: bool
+
+
+class Kitchen:
+    """Tries the replicas at `urls` in turn, for up to `timeout` seconds per call. `ca` is the path of the kitchen's CA certificate."""
+
+    def __init__(self, *urls: str, token: str | None = None, ca: str | None = None, timeout: float = 30) -> None:
+        self._urls = [urlsplit(url.rstrip("/")) for url in urls]
+        if not urls or any(url.scheme not in ("http", "https") or not url.hostname for url in self._urls):
+            raise ValueError("specify each replica as http://HOST:PORT or https://HOST:PORT")
+        self._headers = {"authorization": f"Bearer {token.strip()}"} if token else {}
+        self._tls, self._timeout, self._current = ssl.create_default_context(cafile=ca), timeout, 0
+
+    def place_order(self, id: str, items: Sequence[str], *, priority: int = 0, promise_ms: int | None = None) -> Order:
+        """Orders one pizza per recipe in `items`. Repeating the call with the same ID never creates a second order."""
+        return self._request_order("PUT", id, body={"items": items, "priority": priority, "promise_ms": promise_ms})
+
+    def get_order(self, id: str) -> Order:
+        return self._request_order("GET", id)
+
+    def cancel_order(self, id: str, reason: str) -> Order:
+        return self._request_order("POST", id, "/cancellation", {"reason": reason})
+
+    def collect_order(self, id: str) -> Order:
+        return self._request_order("POST", id, "/collection")
+
+    def wait_for_order(self, id: str, timeout: float = 3600) -> Order:
+        """Returns the order once it is ready, or will never be. Check its `status`."""
+        deadline = time.monotonic() + timeout
+        while (order := self.get_order(id))["status"] in ("ACCEPTED", "IN_PROGRESS"):
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"order {id} is still {order['status']} after {timeout} s")
+            time.sleep(PAUSE_SECONDS)
+        return order
+
+    def get_quote(self, items: Sequence[str]) -> Quote:
+        return cast(Quote, self.request("POST", "/v1/quotes", {"items": items}, idempotent=True))
+
+    def request(self, method: str, path: str, body: object = None, *, idempotent: bool = False) -> Any:
+        """Calls any JSON route. Raises `ApiError`, or `ConnectionError` if there is no response. Only GET and `idempotent` calls are retried."""
+        deadline = time.monotonic() + self._timeout
+        while True:
+            try:
+                return self._send(method, path, body, min(ATTEMPT_SECONDS, max(deadline - time.monotonic(), PAUSE_SECONDS)))
+            except (ApiError, ConnectionError) as error:
+                if isinstance(error, ApiError) and not error.is_transient:
+                    raise
+                self._current = (self._current + 1) % len(self._urls)
+                if not (idempotent or method == "GET") or time.monotonic() >= deadline:
+                    raise
+            time.sleep(PAUSE_SECONDS)
+
+    def _request_order(self, method: str, id: str, suffix: str = "", body: object = None) -> Order:
+        return cast(Order, self.request(method, f"/v1/orders/{quote(id, safe='')}{suffix}", body, idempotent=True))
+
+    def _send(self, method: str, path: str, body: object, timeout: float) -> Any:
+        url = self._urls[self._current]
+        connection = http.client.HTTPConnection(url.netloc, timeout=timeout)
+        if url.scheme == "https":
+            connection = http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
+        data, headers = (None, {}) if body is None else (json.dumps(body), {"content-type": "application/json"})
+        try:
+            with closing(connection):
+                connection.request(method, url.path + path, data, self._headers | headers)
+                response = connection.getresponse()
+                content = response.read()
+        except (OSError, http.client.HTTPException) as error:
+            raise ConnectionError(f"no response from {url.geturl()}: {error}") from error
+        if response.status >= 300:
+            raise ApiError(response.status, content)
+        return json.loads(content) if content else None
+
+
+class ApiError(Exception):
+    """An error response. `type` is the problem type, such as `unknown-recipe`; it is empty if a proxy responded."""
+
+    def __init__(self, status: int, content: bytes) -> None:
+        try:
+            self.problem: dict[str, Any] = dict(json.loads(content))
+        except (ValueError, TypeError):
+            self.problem = {}
+        self.status, self.type = status, str(self.problem.get("type", "")).removeprefix("urn:brigade:problem:")
+        self.is_transient = status in (502, 503, 504) and self.type not in ("kitchen-draining", "kitchen-out-of-order")
+        super().__init__(f"{status} {self.type}: {self.problem.get('detail', content[:200])}")

@@ -1,0 +1,83 @@
+"""Base classes for machines. Each action runs in its own thread, and returns once the machine has completed it."""
+
+import inspect
+from abc import ABC, abstractmethod
+from typing import Literal, TypedDict
+
+from .job import Failed, Job
+
+Verdict = Literal["PASS", "FAIL", "UNSURE"]
+
+
+class Status(TypedDict, total=False):
+    occupied: list[int]
+    mode: Literal["AUTOMATIC", "INTERVENED", "MANUAL", "SERVICE", "STARTUP"]
+    estop: bool
+    stopped: bool
+    telem: dict[str, float | bool | str]
+
+
+class Device(ABC):
+    def __init_subclass__(cls) -> None:
+        # A coroutine would return immediately, and so confirm a motion or a stop that never happened.
+        for name, _ in inspect.getmembers(cls, inspect.iscoroutinefunction):
+            if any(hasattr(base, name) for base in (Robot, Oven, Camera)):
+                raise TypeError(f"{cls.__name__}.{name} must not be async: call asyncio.run in it instead")
+
+    def status(self) -> Status:
+        """Reads the sensors, five times a second. An exception stops the robot and ends the program."""
+        return {}
+
+    def hold(self, is_held: bool) -> None:
+        """Pauses or resumes the running action, without waiting. By default, the action continues."""
+
+
+class Robot(Device):
+    """Implement `stop`, and either `move` or the individual actions."""
+
+    @abstractmethod
+    def stop(self) -> None:
+        """Returns once the machine stands still. Called while an action is running in another thread, and also while idle."""
+
+    def move(self, job: Job) -> None:
+        """Performs every action whose method you have not implemented."""
+        raise Failed("UNSUPPORTED", f"implement {type(self).__name__}.{job.action}")
+
+    def prep(self, job: Job) -> None:
+        """Makes `job.recipe` in the gripper."""
+        self.move(job)
+
+    def load(self, job: Job) -> None:
+        """Puts the pizza into `job.slot` of `job.oven`."""
+        self.move(job)
+
+    def unload(self, job: Job) -> None:
+        """Takes the pizza out of `job.slot` of `job.oven`, which can also be a shelf."""
+        self.move(job)
+
+    def finish(self, job: Job) -> None:
+        """Slices and packs the pizza."""
+        self.move(job)
+
+    def shelve(self, job: Job) -> None:
+        """Puts the pizza onto `job.slot` of `job.shelf`."""
+        self.move(job)
+
+    def discard(self, job: Job) -> None:
+        """Throws away the content of `job.slot` if `job.oven` is set, and otherwise that of the gripper."""
+        self.move(job)
+
+
+class Oven(Device):
+    def bake(self, job: Job) -> None:
+        """Bakes the pizza in slot `job.lane`. The bake lasts at least `job.seconds`, even if this returns earlier."""
+
+    @abstractmethod
+    def heat_off(self, lane: int) -> None:
+        """Switches off the heat of a slot. May be called repeatedly, and while `bake` is running in another thread."""
+
+
+class Camera(Device):
+    @abstractmethod
+    def inspect(self, job: Job) -> Verdict:
+        """Judges the pizza at `job.request["station"]`."""

@@ -1,0 +1,54 @@
+"""One action of a machine, and the exceptions that end it early."""
+
+import re
+import threading
+from collections.abc import Callable
+from typing import Any
+
+Message = dict[str, Any]
+
+
+class Job:
+    """A request from `brigade robot`. Parameters that its action does not have are empty or 0."""
+
+    def __init__(self, request: Message, send: Callable[[Message], None]) -> None:
+        self.request = request
+        self.id: str = request["job"]
+        self.action: str = request["do"]
+        self.lane: int = request.get("lane", 0)
+        self.pizza: str = request.get("pizza", "")
+        self.recipe: str = request.get("recipe", "")
+        self.oven: str = request.get("oven", "")
+        self.shelf: str = request.get("shelf", "")
+        self.slot: int = request.get("slot", 0)
+        self.seconds: float = request.get("ms", 0) / 1000
+        # Set this to add a temperature to the food-safety record.
+        self.celsius: float | None = None
+        self.stopped = threading.Event()
+        self._send = send
+
+    def sleep(self, seconds: float) -> None:
+        """Waits, but raises `Stopped` as soon as the job is stopped."""
+        if self.stopped.wait(seconds):
+            raise Stopped
+
+    def report_moved(self) -> None:
+        """Reports that the pizza has been handed over, although the robot is still moving."""
+        self._send({"job": self.id, "moved": True})
+
+    def report_progress(self, percent: int) -> None:
+        self._send({"job": self.id, "pct": percent})
+
+
+class Failed(Exception):
+    """Fails a job with a code, such as JAMMED. `holds` says whether the gripper is occupied."""
+
+    def __init__(self, code: str, detail: str = "", *, holds: bool | None = None) -> None:
+        if not re.fullmatch(r"[A-Za-z0-9_.:-]{1,48}", code):
+            raise ValueError(f"invalid failure code {code!r}: use one word, such as JAMMED")
+        super().__init__(code, detail)
+        self.code, self.detail, self.holds = code, detail, holds
+
+
+class Stopped(BaseException):
+    """Ends a stopped job. `except Exception` does not catch it, so a retry loop can't restart the motion."""

@@ -1,0 +1,123 @@
+"""Serves the JSON lines of `brigade robot --lines`. A stop must never be confirmed while an action could still move the machine."""
+
+import json
+import os
+import select
+import signal
+import sys
+import threading
+import time
+import traceback
+from collections.abc import Callable, Iterator
+from typing import TextIO
+
+from .devices import Camera, Device, Oven, Robot
+from .job import Failed, Job, Message, Stopped
+
+STATUS_SECONDS = 0.2
+# Keeps the message of any exception within the adapter's line limit.
+DETAIL_MAX = 500
+
+
+def run(device: Device) -> None:
+    """Serves requests until standard input ends, and then stops a robot. Call it from the main thread."""
+    output = os.fdopen(os.dup(1), "w")
+    # Send other output to the log, even if it comes from a C library.
+    os.dup2(2, 1)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    Server(device, output).serve(read_lines())
+
+
+def read_lines() -> Iterator[bytes]:
+    """Waits with a timeout, because Python would not handle a signal that arrives just before a blocking read."""
+    with open(0, "rb", buffering=0, closefd=False) as stdin:
+        while True:
+            if select.select([stdin], [], [], 0.1)[0]:
+                if not (line := stdin.readline()):
+                    return
+                yield line
+
+
+class Server:
+    def __init__(self, device: Device, output: TextIO) -> None:
+        self.device, self.output = device, output
+        self.jobs: dict[Job, threading.Thread] = {}
+        # Also held while reading sensors, so that an older reading never follows an answer.
+        self.lock = threading.RLock()
+
+    def serve(self, requests: Iterator[bytes]) -> None:
+        try:
+            self.send_status()
+            threading.Thread(target=self.watch_status, daemon=True).start()
+            for line in requests:
+                self.dispatch(json.loads(line))
+        finally:
+            signal.signal(signal.SIGTERM, signal.SIG_IGN)
+            if isinstance(self.device, Robot):
+                self.end_jobs(list(self.jobs), self.device.stop)
+
+    def dispatch(self, request: Message) -> None:
+        self.jobs = {job: thread for job, thread in self.jobs.items() if thread.is_alive()}
+        if "hold" in request:
+            self.device.hold(request["hold"])
+        elif request.get("do") in ("stop", "heat_off"):
+            self.answer(Job(request, self.send))
+        elif "do" in request:
+            job = Job(request, self.send)
+            self.jobs[job] = threading.Thread(target=self.answer, args=[job], daemon=True)
+            self.jobs[job].start()
+
+    def answer(self, job: Job) -> None:
+        try:
+            result = self.perform(job)
+        except Stopped:
+            return
+        except Failed as error:
+            result = {"failed": error.code, "detail": str(error.detail)[:DETAIL_MAX], "holds": error.holds}
+        except Exception as error:
+            traceback.print_exc()
+            result = {"failed": "EXCEPTION", "detail": repr(error)[:DETAIL_MAX]}
+        if not job.stopped.is_set():
+            self.send({"job": job.id, **result})
+
+    def perform(self, job: Job) -> Message:
+        match self.device, job.action:
+            case Robot() as robot, "stop":
+                self.end_jobs(list(self.jobs), robot.stop)
+            case Oven() as oven, "heat_off":
+                self.end_jobs([bake for bake in self.jobs if bake.lane == job.lane], lambda: oven.heat_off(job.lane))
+            case Camera() as camera, "inspect":
+                return {"done": True, "verdict": camera.inspect(job)}
+            case (Robot(), "prep" | "load" | "unload" | "finish" | "shelve" | "discard") | (Oven(), "bake"):
+                getattr(self.device, job.action)(job)
+            case _:
+                raise Failed("UNSUPPORTED", f"{type(self.device).__name__} can't {job.action}: check --kind")
+        return {"done": True} if job.celsius is None else {"done": True, "temp_dc": round(job.celsius * 10)}
+
+    def end_jobs(self, jobs: list[Job], halt: Callable[[], None]) -> None:
+        """A job can start another motion right after a halt, so the last halt follows its return. The adapter enforces the time limit."""
+        for job in jobs:
+            job.stopped.set()
+        for job in jobs:
+            while self.jobs[job].is_alive():
+                halt()
+                self.jobs[job].join(0.1)
+        halt()
+
+    def watch_status(self) -> None:
+        try:
+            while True:
+                time.sleep(STATUS_SECONDS)
+                self.send_status()
+        except Exception:
+            traceback.print_exc()
+            os.kill(os.getpid(), signal.SIGTERM)
+
+    def send_status(self) -> None:
+        with self.lock:
+            if status := self.device.status():
+                self.send(dict(status))
+
+    def send(self, message: Message) -> None:
+        with self.lock:
+            print(json.dumps(message), file=self.output, flush=True)
