@@ -15,7 +15,8 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 .PHONY: help help-all demo test verify fix build docs release deps \
 	long simulate chaos fleet power conform adapter-test api-test page monitoring mutants \
 	bench bench-schedule bench-system bench-archive \
-	release-build image deb compose-test kubernetes-test package-test
+	release-build image deb compose-test kubernetes-test package-test \
+	examples example-opcua example-ros film
 
 ## Everyday commands
 demo: build ## Run a kitchen on this machine: DEMO="--orders 5 --kill-leader-every 5 --exit"
@@ -53,6 +54,7 @@ help-all:
 
 ## Long tests
 long: ## Run the long tests that CI runs, with fixed seeds
+	$(MAKE) examples
 	$(MAKE) power ROUNDS=20 SEED=4200
 	$(MAKE) chaos KILLS=20 SEED=2000
 
@@ -87,6 +89,20 @@ monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 
 mutants: deps ## Apply each deliberate defect and run the test that must catch it: DEFECTS="lease-ignored no-fence-check"
 	scripts/mutants $(DEFECTS)
+
+## Examples
+examples: build ## Test the Python package, and the shell, Universal Robots, Modbus and camera examples
+	scripts/test-examples $(TARGET)/debug/brigade light
+
+example-opcua: build ## Test the OPC UA example
+	scripts/test-examples $(TARGET)/debug/brigade opcua
+
+example-ros: build ## Test the ROS 2 example
+	scripts/test-examples $(TARGET)/debug/brigade ros2
+
+film: build ## Record a demo, and draw the README's animated picture from it
+	python3 scripts/film/record.py $(TARGET)/debug/brigade $(TARGET)/film
+	python3 scripts/film/draw.py $(TARGET)/film docs/images/failover.svg
 
 ## Benchmarks
 bench: deps ## Measure commands applied per second, and the quality and speed of scheduling

@@ -1,0 +1,37 @@
+"""Tests examples/modbus against the server of pymodbus."""
+
+import threading
+
+from arms import ArmTests
+from pymodbus.server import ServerStop, StartTcpServer
+from pymodbus.simulator import DataType, SimData, SimDevice
+from support import HOST, Case, find_port, wait_for_port, wait_until
+
+ACTION, FAULT, STOP, ESTOP = 0, 4, 5, 6
+
+
+class Modbus(ArmTests, Case):
+    PREP, LOAD, DISCARD, FAILURE = [1, 1, 0, 0], [2, 0, 1, 0], [6, 0, 0, 0], "PLC_7"
+    estop = 0
+
+    def start_peer(self):
+        port = find_port()
+        plc = SimDevice(1, [SimData(0, count=7, values=0, datatype=DataType.REGISTERS)], action=self.run_plc_cycle)
+        threading.Thread(target=StartTcpServer, args=[plc], kwargs={"address": (HOST, port)}, daemon=True).start()
+        wait_for_port(port)
+        self.addCleanup(ServerStop)
+        return "--lines", f"python3 examples/modbus/plc.py {HOST} {port}"
+
+    async def run_plc_cycle(self, _function, _start, address, _count, registers, written):
+        registers[FAULT], registers[ESTOP] = 7 * self.motor.is_jammed, self.estop
+        if written and address == ACTION:
+            self.motor.start(list(written))
+        elif written and address == STOP:
+            self.motor.brake()
+        elif address in (ACTION, STOP) and not self.motor.step():
+            registers[ACTION] = registers[STOP] = 0
+
+    def test_emergency_stop_reaches_kitchen(self):
+        self.connect("before-oven", *self.options)
+        self.estop = 1
+        wait_until(lambda: self.find_device("before-oven")["estop"])

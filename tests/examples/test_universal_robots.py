@@ -1,0 +1,61 @@
+"""Tests examples/universal-robots. The server is our own, because the maker's simulator is not available as a package."""
+
+import platform
+import socketserver
+import unittest
+
+from arms import ArmTests
+from support import HOST, TIMEOUT, Case
+
+
+class Dashboard(socketserver.StreamRequestHandler):
+    program, is_starting = "<unnamed>", False
+
+    def handle(self):
+        try:
+            self.wfile.write(b"Connected: Universal Robots Dashboard Server\n")
+            for line in self.rfile:
+                self.wfile.write(f"{self.reply(line.decode().strip(), self.server.motor)}\n".encode())
+        except ConnectionError:
+            pass  # The adapter kills a cancelled action.
+
+    def reply(self, command, motor):
+        match command.split():
+            case ["load", program]:
+                self.program = program
+                return f"Loading program: {program}"
+            case ["play"]:
+                self.is_starting = True
+                motor.start(self.program)
+                return "Starting program"
+            case ["stop"]:
+                motor.brake()
+                return "Stopped"
+            case ["programState"]:
+                # Each program starts late, and pauses once.
+                state = "STOPPED" if self.is_starting or not motor.step() else "PAUSED" if motor.steps == 2 else "PLAYING"
+                self.is_starting = False
+                return f"{state} {self.program}"
+            case ["safetystatus"]:
+                return f"Safetystatus: {'PROTECTIVE_STOP' if motor.is_jammed else 'NORMAL'}"
+        return f"could not understand: '{command}'"
+
+
+class UniversalRobots(ArmTests, Case):
+    PREP, LOAD, DISCARD, FAILURE = "prep_margherita.urp", "load_oven1_0.urp", "discard.urp", "EXIT_1"
+
+    def start_peer(self):
+        server = socketserver.ThreadingTCPServer((HOST, 0), Dashboard)
+        server.motor = self.motor
+        self.port = self.serve(server)
+        return "--exec", f"python3 examples/universal-robots/arm.py {HOST} {self.port}"
+
+    @unittest.skipUnless(platform.machine() == "x86_64", "ur_rtde is only installed on x86-64")
+    def test_server_satisfies_independent_client(self):
+        script = f"""
+from dashboard_client import DashboardClient
+client = DashboardClient("{HOST}", {self.port})
+client.connect(), client.loadURP("x.urp"), client.play(), client.stop()
+assert "x.urp" in client.programState() and "NORMAL" in client.safetystatus()
+"""
+        self.assertEqual(self.start("python3", "-c", script).wait(TIMEOUT), 0)
