@@ -9,7 +9,9 @@ pub fn pages() -> Vec<(PathBuf, String)> {
         .iter()
         .map(|page| root.join(page))
         .collect();
-    collect(&root.join("docs"), &mut pages);
+    for directory in ["docs", "examples", "clients"] {
+        collect(&root.join(directory), &mut pages);
+    }
     pages.into_iter().map(|page| (page.clone(), std::fs::read_to_string(page).expect("the page is readable"))).collect()
 }
 
