@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 82] = [
+const COMMANDS: [&str; 83] = [
     "",
     "controller",
     "backend",

@@ -2,10 +2,10 @@
 //! by the enrolment, and the controller and the devices connect over TLS with their new keys. The broker must refuse clients without a key, and
 //! clients with another device's key.
 
-#[path = "enrol/copies.rs"]
-mod copies;
 #[path = "enrol/adapter.rs"]
 mod adapter;
+#[path = "enrol/copies.rs"]
+mod copies;
 #[path = "enrol/format.rs"]
 mod format;
 #[path = "enrol/keys.rs"]

@@ -11,7 +11,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Returns how long a pizza stays within reach, or None if the device is not a conveyor.
 fn find_exit_time(panel: &Panel) -> Option<Duration> {
-    serde_json::json!(panel.facts)["conveyor"]["exit_ms"].as_u64().map(Duration::from_millis)
+    panel.facts.conveyor.map(|belt| Duration::from_millis(belt.exit_ms))
 }
 
 /// Returns once the belt may have stopped. Never returns for other devices.

@@ -48,6 +48,7 @@ class Server:
     def serve(self, requests: Iterator[bytes]) -> None:
         try:
             self.send_status()
+            self.send({"telem": {}})  # An oven stays in STARTUP until its first message.
             threading.Thread(target=self.watch_status, daemon=True).start()
             for line in requests:
                 self.dispatch(json.loads(line))
