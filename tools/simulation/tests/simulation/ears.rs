@@ -69,7 +69,7 @@ impl Simulation {
 
     /// Checks an assumption behind all time-based proofs: a deposed leader stops granting leases within the maximum election timeout.
     fn check_margin(&mut self, node: usize) {
-        let Some((other, at)) = self.raft.last_in_charge.filter(|(other, _)| *other != node) else { return };
+        let Some((_, other, at)) = self.raft.last_in_charge.filter(|(_, other, _)| *other != node) else { return };
         let late_ms = self.now - at;
         if late_ms > self.nodes[node].kitchen.settings().election_max_ms {
             self.fail(format!(

@@ -60,8 +60,8 @@ pub struct Raft {
     pub log: Vec<Logged>,
     pub term: u64,
     pub leader: Option<usize>,
-    /// Node and time of the most recent takeover.
-    pub last_in_charge: Option<(usize, Millis)>,
+    /// Epoch, node and time of the takeover with the highest epoch.
+    pub last_in_charge: Option<(brigade_kitchen::Epoch, usize, Millis)>,
     pending: VecDeque<Proposal>,
     waiting: std::collections::BTreeMap<u64, (usize, u32, Purpose)>,
     proposals: u64,

@@ -74,7 +74,8 @@ impl Simulation {
             return;
         }
         self.tenures += 1;
-        self.raft.last_in_charge = Some((node, self.now));
+        // A deposed node can learn of its own takeover after its successor has taken charge.
+        self.raft.last_in_charge = self.raft.last_in_charge.max(Some((epoch, node, self.now)));
         let memory = Memory { pulses: self.nodes[node].pulses.clone(), ..Memory::default() };
         let (number, since_ms) = (self.tenures, self.mono(node));
         let (impairment_detector, heartbeat_reports) = (ImpairmentDetector::default(), (0, Vec::new()));
