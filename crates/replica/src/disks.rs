@@ -111,6 +111,11 @@ impl Disks {
         self.known().lineage.clone()
     }
 
+    /// Returns true if this replica has neither voted nor stored an entry, and was not restored.
+    pub fn is_blank(&self) -> bool {
+        self.lineage().is_empty() && self.store.upgrade().is_some_and(|store| is_blank(&store).unwrap_or(false))
+    }
+
     /// Rejects requests from replicas with a different lineage, because their logs may contain entries that ours lacks. An empty replica
     /// adopts the lineage of its first caller.
     pub fn admit_lineage(&self, node: NodeId, theirs: &str) -> Result<(), Refused> {

@@ -65,7 +65,7 @@ async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Re
         return StatusCode::FORBIDDEN.into_response();
     }
     let from = number(request.headers(), wire::FROM_HEADER);
-    let admitted = admitted(&node, request.headers());
+    let admitted = admitted(&node, request.uri().path(), request.headers());
     let is_ours = !matches!(
         admitted,
         Err(Refused::ForeignCluster { .. } | Refused::WrongNode { .. } | Refused::OtherLineage { .. })
@@ -89,7 +89,7 @@ async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Re
     response
 }
 
-fn admitted(node: &RaftNode, headers: &HeaderMap) -> Result<(), Refused> {
+fn admitted(node: &RaftNode, path: &str, headers: &HeaderMap) -> Result<(), Refused> {
     let (cluster, id) = (&node.options().cluster, node.options().node_id);
     let says = |name| headers.get(name).and_then(|value| value.to_str().ok());
     if says(wire::CLUSTER_HEADER) != Some(cluster.as_str()) {
@@ -104,6 +104,10 @@ fn admitted(node: &RaftNode, headers: &HeaderMap) -> Result<(), Refused> {
     let from = says(wire::FROM_HEADER).and_then(|from| from.parse().ok()).zip(says(wire::DISK_HEADER));
     let (from, disk) =
         from.ok_or_else(|| Refused::BadBody { why: "the request does not identify its sender".to_owned() })?;
+    // A greeting may come from a replica that predates a restore. An empty replica can't tell, so it learns nothing from greetings.
+    if path == wire::GREET && node.disks().is_blank() {
+        return Ok(());
+    }
     node.disks().admit_lineage(from, says(wire::LINEAGE_HEADER).unwrap_or_default())?;
     node.disks().check_seen_edition(number(headers, wire::SEEN_HEADER))?;
     node.disks().check_request(from, disk, number(headers, wire::EDITION_HEADER))?;
