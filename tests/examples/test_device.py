@@ -57,6 +57,7 @@ class Lines(Case):
         deadline = threading.Timer(TIMEOUT, self.process.kill)
         deadline.start()
         self.addCleanup(deadline.cancel)
+        self.assertEqual(self.receive(), {"telem": {}})
 
     def send(self, **request):
         print(json.dumps(request), file=self.process.stdin, flush=True)
