@@ -1,10 +1,12 @@
 //! Tests two clusters with one kitchen name, and devices that ignore their cluster. `enrol/copies.rs` adds keys and broker users.
 
-use brigade::mqtt::{Client, Options, Publication, Qos};
+use std::collections::BTreeSet;
+
+use brigade::mqtt::{Client, Event, Options, Publication, Qos};
 use brigade::protocol::signature::SigningKey;
 use serde_json::{Value, json};
 
-use crate::process::{Kitchen, wait_for};
+use crate::process::{Kitchen, PATIENCE, wait_for};
 
 impl Kitchen {
     fn open_copy(&self) -> Self {
@@ -13,6 +15,26 @@ impl Kitchen {
 
     fn read_id(&self) -> String {
         wait_for("the cluster ID", || self.get("/v1/kitchen").body["cluster_id"].as_str().map(str::to_owned))
+    }
+
+    /// Starts the devices, and waits until each one names this cluster. Before its first lease, a device accepts any cluster.
+    fn with_bound_devices(self) -> Self {
+        let kitchen = self.with_devices();
+        let (id, count) = (kitchen.read_id(), kitchen.devices().len());
+        let subscriptions = vec![("brigade/v1/k1/+/state".to_owned(), Qos::AtMostOnce)];
+        let options = Options { subscriptions, ..Options::new(&kitchen.node.broker, "observer") };
+        let watch = async {
+            let (mut client, mut bound) = (Client::connect(options).unwrap(), BTreeSet::new());
+            while bound.len() < count {
+                if let Event::Message(state) = client.events.next().await.unwrap()
+                    && String::from_utf8_lossy(state.payload()).contains(&id)
+                {
+                    bound.insert(state.topic().to_owned());
+                }
+            }
+        };
+        kitchen.block_on(async { tokio::time::timeout(PATIENCE, watch).await }).expect("all devices name the cluster");
+        kitchen
     }
 
     fn list_incidents(&self) -> Vec<Value> {
@@ -58,7 +80,7 @@ impl Kitchen {
 
 #[test]
 fn copy_stays_silent_until_operator_takes_over() {
-    let mut production = Kitchen::open().with_devices();
+    let mut production = Kitchen::open().with_bound_devices();
     let mut copy = production.open_copy();
     copy.order("test");
     production.wait_for_incident(&copy.read_id());
@@ -113,7 +135,7 @@ fn cluster_without_id_keeps_devices_and_receives_id_on_upgrade() {
 
 #[test]
 fn restored_backup_leaves_devices_to_running_original() {
-    let production = Kitchen::open().with_devices();
+    let production = Kitchen::open().with_bound_devices();
     let mut copy = Kitchen::open();
     copy.wipe();
     (copy.node.broker, copy.node.embedded_broker) = (production.node.broker.clone(), None);
@@ -129,8 +151,8 @@ fn restored_backup_leaves_devices_to_running_original() {
 
 #[test]
 fn copy_with_devices_of_its_own_yields_on_original_broker() {
-    let production = Kitchen::open().with_devices();
-    let mut copy = Kitchen::open().with_devices();
+    let production = Kitchen::open().with_bound_devices();
+    let mut copy = Kitchen::open().with_bound_devices();
     (copy.node.broker, copy.node.embedded_broker) = (production.node.broker.clone(), None);
     copy.restart_with("");
     copy.wait_for_incident("instructs no devices");
@@ -140,7 +162,7 @@ fn copy_with_devices_of_its_own_yields_on_original_broker() {
 
 #[test]
 fn forged_claim_does_not_stop_production() {
-    let production = Kitchen::open().with_devices();
+    let production = Kitchen::open().with_bound_devices();
     production.cook("lunch");
     let read_epoch = || production.get("/v1/kitchen").body["in_charge"]["epoch"].as_u64().unwrap();
     let epoch = read_epoch();
@@ -161,7 +183,7 @@ fn retained_claim_of_former_installation_is_ignored() {
 
 #[test]
 fn reinstalled_cluster_is_out_of_order_with_one_incident_until_devices_obey() {
-    let mut kitchen = Kitchen::open().with_devices();
+    let mut kitchen = Kitchen::open().with_bound_devices();
     for is_cured_by_decision in [false, true] {
         kitchen.cook("before");
         kitchen.wipe();
