@@ -208,7 +208,8 @@ async fn losing_acknowledged_entry_stops_follower_but_not_leader() {
     }
     cluster.run(old).await.unwrap();
     let index = cluster.write().await.index;
-    cluster.wait_until_applied(index).await;
+    wait_for("the leader to receive the acknowledgement", || leader.status().matched[&old].filter(|at| *at >= index))
+        .await;
     cluster.stop(old).await;
     fs::remove_dir_all(&dir).unwrap();
     fs::rename(&copy, &dir).unwrap();
