@@ -16,7 +16,7 @@ use super::{ClusterSecret, Revocations, Stream};
 const WITH_PROOFS: &[u8] = b"brigade-peer/1";
 
 /// Minimum interval between warnings. A rejected replica reconnects many times per second.
-const WARN_EVERY_MS: u64 = 10_000;
+const WARN_EVERY_MS: u64 = 60_000;
 
 /// The conditions that a replica must meet in addition to having a certificate.
 #[derive(Debug)]
