@@ -63,3 +63,13 @@ fn busy_line_at_demo_speed_is_not_throttled() {
     (0..4).for_each(|n| kitchen.wait_until_ready(&format!("t{n}")));
     assert!(!kitchen.log_text().contains("too often"), "{}", kitchen.log_end());
 }
+
+#[test]
+fn invalid_topics_cause_limited_warnings() {
+    let kitchen = Kitchen::open();
+    let (device, began) = (TestClient::at(&kitchen, "loud"), Instant::now());
+    (0..300).for_each(|n| device.send(&kitchen, &format!("k1/not an ID {n}/state"), "{}"));
+    wait_for("all messages", || (kitchen.get("/v1/cluster").body["tenure"]["payloads_refused"] == 300).then_some(()));
+    let warnings = kitchen.log_text().matches("Rejected an invalid MQTT message").count() as u64;
+    assert!((1..=101 + began.elapsed().as_secs()).contains(&warnings), "{warnings} warnings");
+}
