@@ -17,8 +17,8 @@ use super::Figures;
 use brigade::cli::local::{Client, Placed, Plan};
 use brigade_protocol::{DeviceId, Op};
 
-/// Speed relative to real time. At this speed, there is nearly always a task to start.
-const SPEED: u64 = 200;
+/// Speed relative to real time. At this speed, there is nearly always a task to start. A debug build can't keep up with it.
+const SPEED: u64 = if cfg!(debug_assertions) { 50 } else { 200 };
 /// Number of robots on each side of the ovens. A line this large needs an instruction every few milliseconds. With the demo's line, the
 /// trials would mostly measure idle time.
 const ROBOTS: usize = 8;

@@ -140,6 +140,8 @@ impl BusyKitchen {
         let limit = Instant::now() + RECOVERY_MAX;
         while Instant::now() < limit {
             self.open.processes.check()?;
+            // Otherwise, items that burnt repeatedly would accumulate, until no open order can proceed.
+            self.open.client.retry_items_that_fail().await;
             let is_healthy = self.is_healthy().await;
             let instructed = self.is_any_device_instructed().await;
             if is_healthy && instructed {
