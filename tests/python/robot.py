@@ -1,4 +1,4 @@
-"""A before-oven robot (prep, load, discard), based only on docs/devices/protocol.md and docs/devices/firmware.md, not on Brigade's code.
+"""A before-oven robot (prep, load, discard), based only on docs/devices/protocol.md and docs/devices/tutorial.md, not on Brigade's code.
 
 Rule numbers in comments refer to protocol.md.
 

@@ -22,7 +22,7 @@ pub enum Hand {
     /// Prompt the user at the terminal.
     Person,
     Call(Deed),
-    /// Update the simulated world. This works only for simulated devices (docs/devices/firmware.md).
+    /// Update the simulated world. This works only for simulated devices (docs/devices/tutorial.md).
     World(Box<Options>),
 }
 
