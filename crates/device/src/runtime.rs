@@ -57,7 +57,7 @@ impl Options {
             password: None,
             controller_keys: Vec::new(),
             dialer: Dialer::plain(),
-            boot: rand::random(),
+            boot: draw_random(),
             wire: None,
         }
     }
@@ -268,7 +268,7 @@ impl<D: Device> Runtime<D> {
     fn switch_broker(&mut self, now: Millis) {
         self.session.disconnected();
         self.broker = (self.broker + 1) % self.options.brokers.len().max(1);
-        self.link = Link::Down { retry_at: now + rand::random_range(0..=BACK_OFF_MS_MAX) };
+        self.link = Link::Down { retry_at: now + draw_random() % (BACK_OFF_MS_MAX + 1) };
     }
 
     fn update_brokers(&mut self, brokers: Vec<String>) {
@@ -319,4 +319,8 @@ impl Link {
             Self::Down { .. } => std::future::pending().await,
         }
     }
+}
+
+fn draw_random() -> u64 {
+    getrandom::u64().expect("the operating system provides random numbers")
 }

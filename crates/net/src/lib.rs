@@ -4,7 +4,9 @@ pub mod clock;
 pub mod files;
 #[cfg(feature = "server")]
 pub mod listener;
+#[cfg(feature = "server")]
 pub mod loopback;
+#[cfg(feature = "server")]
 pub mod secret;
 pub mod shutdown;
 pub mod tls;
