@@ -283,7 +283,7 @@ impl Settings {
             ("remakes_max", u64::from(self.remakes_max), 1_000),
         ];
         if self.shelves.len() > 8 || self.shelves.values().any(|slots| !(1..=16).contains(slots)) {
-            let what = "shelves are at most 8, of 1 to 16 slots each".to_owned();
+            let what = "use at most 8 shelves, with 1 to 16 slots each".to_owned();
             return Err(Refusal::Invalid { what });
         }
         let kept = [

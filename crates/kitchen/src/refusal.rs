@@ -1,11 +1,12 @@
 //! Reasons why the kitchen refuses a request. A refusal is a normal reply, not an internal error. The refused request changes
 //! nothing, and the text of the refusal says what to do next.
 //!
-//! The audit log stores these texts in the replicated state, so rewording one requires a new rules version.
+//! The audit log stores these texts in the replicated state, so rewording one requires a new rules version (`to_stored_text`).
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::{DeviceId, Epoch, Millis, OrderId, PizzaId, RecipeId, TokenId};
+use super::rules::Rules;
 use super::vocabulary::DeviceKind;
 
 /// Reason why the kitchen refused a command.
@@ -16,7 +17,7 @@ pub enum Refusal {
     #[error("recipe {recipe} is not on the menu: see /v1/recipes")]
     UnknownRecipe { recipe: RecipeId },
     /// The ID is already in use by an order with different content.
-    #[error("order {order} exists with another content: use a new id for a new order")]
+    #[error("order {order} already exists with different content: use a new ID for a new order")]
     IdempotencyKeyReused { order: OrderId },
     /// No open or archived order has this ID.
     #[error("there is no order {order}")]
@@ -28,7 +29,7 @@ pub enum Refusal {
     #[error("order {order} is {status}, not READY: collect it when it is ready")]
     NotReady { order: OrderId, status: String },
     /// No open or archived order has a pizza with this ID.
-    #[error("there is no pizza {pizza}: an order names its pizzas")]
+    #[error("there is no pizza {pizza}: each order lists the IDs of its pizzas")]
     UnknownPizza { pizza: PizzaId },
     /// The pizza can't be remade: it has not been started, or its order is finished.
     #[error("pizza {pizza} is {state}: {hint}")]
@@ -55,7 +56,7 @@ pub enum Refusal {
     HeldByOther { target: String, owners: Vec<String> },
     /// The device now declares a different kind than when it was adopted.
     #[error(
-        "device {device} was adopted as {adopted} and now says {claimed}: retire it first, or give the new one an id of its own"
+        "device {device} was adopted as {adopted} and now says {claimed}: retire it first, or give the new device a different ID"
     )]
     KindChanged {
         device: DeviceId,
@@ -68,7 +69,7 @@ pub enum Refusal {
     #[error("the kitchen is draining: it takes no new orders")]
     Draining,
     /// Too many pizzas are open.
-    #[error("{open} pizzas are open of at most {max}: try again later")]
+    #[error("{open} pizzas are open, and the limit is {max}: try again later")]
     CapacityExceeded {
         /// Number of open pizzas.
         open: u32,
@@ -76,7 +77,7 @@ pub enum Refusal {
         max: u32,
     },
     /// The order would be ready much later than promised.
-    #[error("it would be ready in {} minutes, and is promised in {}: promise more time, or try again later", .ready_in_ms.div_ceil(60_000), .promise_ms.div_ceil(60_000))]
+    #[error("it would be ready in {} minutes, and is promised in {}: increase promise_ms, or try again later", .ready_in_ms.div_ceil(60_000), .promise_ms.div_ceil(60_000))]
     TooMuchAhead {
         /// Expected time until the order is ready.
         ready_in_ms: Millis,
@@ -97,10 +98,10 @@ pub enum Refusal {
     #[error("there is no token {token}: see /v1/tokens")]
     UnknownToken { token: TokenId },
     /// The ID is already in use by a different token.
-    #[error("token {token} exists with another content: use a new id for a new token")]
+    #[error("token {token} already exists with different content: use a new ID for a new token")]
     TokenKeyReused { token: TokenId },
     /// This is the last admin token that never expires. Revoking it could lock out all administrators.
-    #[error("token {token} is the last admin's that never ends: add another one first")]
+    #[error("token {token} is the last admin token without an expiry: add another one first")]
     LastAdmin { token: TokenId },
     /// The request is invalid.
     #[error("{what}")]
@@ -108,4 +109,27 @@ pub enum Refusal {
         /// Description of the problem and how to fix it.
         what: String,
     },
+}
+
+impl Refusal {
+    /// Returns the text to store in the replicated state. Under older rules versions, it must match the text of older releases.
+    pub(crate) fn to_stored_text(&self, rules: Rules) -> String {
+        if rules >= Rules::PLAIN_REFUSALS {
+            return self.to_string();
+        }
+        let phrases = include_str!("refusal_wording.tsv").lines().filter_map(|line| line.split_once('\t'));
+        phrases.fold(self.to_string(), |text, (current, former)| text.replace(current, former))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_text_keeps_former_wording_under_older_rules() {
+        let refusal = Refusal::CapacityExceeded { open: 9, max: 9 };
+        assert_eq!(refusal.to_stored_text(Rules(5)), "9 pizzas are open of at most 9: try again later");
+        assert_eq!(refusal.to_stored_text(Rules(6)), "9 pizzas are open, and the limit is 9: try again later");
+    }
 }

@@ -39,8 +39,10 @@ impl Rules {
     pub const CLUSTER_ID: Self = Self(5);
     /// Ovens can be conveyors (`devices::belt`).
     pub const CONVEYORS: Self = Self(5);
+    /// Refusals are stored in their current wording (`refusal`).
+    pub const PLAIN_REFUSALS: Self = Self(6);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self::CONVEYORS;
+    pub const NEWEST: Self = Self(6);
 }
 
 impl Default for Rules {

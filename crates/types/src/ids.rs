@@ -17,7 +17,9 @@ pub const ID_LENGTH_MAX: usize = 48;
 
 /// Error returned when parsing an invalid ID.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is no {what}: use 1 to {ID_LENGTH_MAX} characters of A-Z a-z 0-9 _ . : -, but not . or .. alone")]
+#[error(
+    "{text:?} is not a valid {what}: use 1 to {ID_LENGTH_MAX} characters of A-Z a-z 0-9 _ . : -, but not . or .. alone"
+)]
 pub struct BadId {
     /// Expected kind of ID.
     pub what: &'static str,

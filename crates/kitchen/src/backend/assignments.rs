@@ -103,7 +103,7 @@ impl Kitchen {
                     &new.id,
                     assigned.assignment,
                     OrderStatus::Returned,
-                    &refusal.to_string(),
+                    &refusal.to_stored_text(self.rules()),
                 );
                 Reply::Refused(refusal)
             }

@@ -139,7 +139,7 @@ impl Kitchen {
         let Some(device) = self.devices.get_mut(id) else { return };
         if device.recovery == Recovery::SelfTest(instruction) {
             device.recovery = Recovery::Trial;
-            self.device_changed(id, "its self-test passed: one task on trial");
+            self.device_changed(id, "it passed its self-test, and gets a trial task");
         }
     }
 }

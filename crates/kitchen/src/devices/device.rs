@@ -61,17 +61,17 @@ impl Facts {
     /// crash all replicas.
     pub fn check(&self) -> Result<(), String> {
         if let Some(action) = self.foreign_action() {
-            return Err(format!("says it is a {} and claims to {action}: no such device does that", self.kind));
+            return Err(format!("is a {}, so it can't declare the action {action}", self.kind));
         }
         if self.conveyor.is_some() && self.kind != DeviceKind::Oven {
             return Err(format!("is a {} and declares a conveyor: only an oven can have one", self.kind));
         }
         self.conveyor.as_ref().map_or(Ok(()), Conveyor::check)?;
         if self.lanes.is_empty() || self.lanes.len() > 16 {
-            return Err(format!("names {} lanes: use 1 to 16", self.lanes.len()));
+            return Err(format!("declares {} lanes: use 1 to 16", self.lanes.len()));
         }
         if !(20..=60_000).contains(&self.heartbeat_ms) {
-            return Err(format!("beats every {} ms: use 20 to 60000", self.heartbeat_ms));
+            return Err(format!("declares a heartbeat interval of {} ms: use 20 to 60000", self.heartbeat_ms));
         }
         if self.orphan_ms > ORPHAN_MS_MAX {
             return Err(format!(
@@ -80,7 +80,7 @@ impl Facts {
             ));
         }
         if self.zone.len() > 48 || self.stages.len() > 8 || self.actions.len() > 32 {
-            return Err("names too much: use a zone of at most 48 bytes, 8 stages and 32 actions".to_owned());
+            return Err("exceeds a limit: use a zone of at most 48 bytes, 8 stages and 32 actions".to_owned());
         }
         match self.actions.iter().find(|a| a.typ_ms > SPAN_MS_MAX || a.max_ms > SPAN_MS_MAX) {
             Some(fact) => {

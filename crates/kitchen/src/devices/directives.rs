@@ -46,7 +46,7 @@ impl Kitchen {
             (true, false) => self.instruct_device(id, Op::Resume),
             (true, true) | (false, false) => {}
         }
-        self.device_changed(id, &format!("{actor} said so"));
+        self.device_changed(id, &format!("requested by {actor}"));
         self.update_control_incident();
         Ok(Reply::Done)
     }
@@ -115,15 +115,15 @@ fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Refu
     let hint = match directive {
         Directive::Adopt if device.standing == Standing::Retired && rules >= Rules::READOPTION => return Ok(()),
         Directive::Adopt if device.standing != Standing::Pending && device.standing != Standing::Adopted => {
-            "only a pending device is adopted; use resume"
+            "only a pending device can be adopted; use resume"
         }
-        Directive::Retire | Directive::Maintain if !idle && !gone => "it is at work: drain it first",
+        Directive::Retire | Directive::Maintain if !idle && !gone => "it is busy: drain it first",
         // A draining device may move again.
         Directive::Drain if device.standing == Standing::Maintenance && rules >= Rules::OWNED_HOLDS => {
             "draining would end its maintenance: resume it first"
         }
         Directive::Release if device.quarantine.is_none() => "it is not in quarantine",
-        Directive::HeatOff if !device.facts.can(Action::Bake) => "only an oven has heat to switch off",
+        Directive::HeatOff if !device.facts.can(Action::Bake) => "heat-off applies only to ovens",
         Directive::HeatOff if device.life == Life::Lost => "it can't be reached: switch it off by hand",
         Directive::Drain | Directive::Hold | Directive::Resume | Directive::Maintain
             if matches!(device.standing, Standing::Pending | Standing::Retired) =>

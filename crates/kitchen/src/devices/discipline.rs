@@ -46,7 +46,7 @@ impl Kitchen {
         let free = device.quarantine.is_none();
         self.event(Event::DeviceFailed { device: id.clone(), what: what.to_owned() });
         if free && (failures >= most || was_trial) {
-            self.quarantine(id, if was_trial { "it failed on trial" } else { "too many failures" });
+            self.quarantine(id, if was_trial { "it failed its trial task" } else { "too many failures" });
         }
         // Escalate only once: further failures within the same window would tell the backend nothing new.
         if failures == most {
@@ -87,7 +87,7 @@ impl Kitchen {
         device.failures.retain(|f| f.item != Some(item));
         if (device.failures.len() as u32) < most && device.quarantine.is_some_and(|q| q.until.is_some()) {
             device.quarantine = None;
-            self.device_changed(id, "the recipe is to blame");
+            self.device_changed(id, "the recipe caused its failures");
         }
     }
 
@@ -107,7 +107,7 @@ impl Kitchen {
             device.failures.clear();
         }
         device.recovery = Recovery::Clearing;
-        self.device_changed(id, "its quarantine is over");
+        self.device_changed(id, "its quarantine has ended");
     }
 
     /// Clears a device's backoff and quarantine if they have expired.

@@ -39,7 +39,8 @@ impl Kitchen {
         match life {
             Life::Live | Life::Suspect => {
                 self.devices.get_mut(id).expect("it was looked up above").life = life;
-                self.device_changed(id, "its heartbeats");
+                let why = if life == Life::Live { "its heartbeats have resumed" } else { "it missed heartbeats" };
+                self.device_changed(id, why);
             }
             Life::Lost => self.device_lost(id, named),
             Life::Stuck => self.device_stuck(id, Some(named)),
@@ -51,7 +52,7 @@ impl Kitchen {
         let device = self.devices.get_mut(id).expect("the caller looked it up");
         device.life = Life::Lost;
         let was_working = device.lanes.values().any(|l| !l.busy.is_empty());
-        self.device_changed(id, "silent on every broker");
+        self.device_changed(id, "no heartbeats on any broker");
         self.doubt_attempts(id, Some(named));
         self.remake_held_pizzas(id);
         if was_working {
@@ -70,7 +71,7 @@ impl Kitchen {
         self.remake_held_pizzas(id);
         self.device_failed(id, "stuck", None);
         if self.devices.get(id).is_some_and(|d| d.quarantine.is_none()) {
-            self.quarantine(id, "its work does not move");
+            self.quarantine(id, "its task is making no progress");
         }
         for attempt in self.attempts.ids_on(id) {
             self.request_cancel(attempt);

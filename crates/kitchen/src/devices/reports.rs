@@ -122,7 +122,7 @@ impl Kitchen {
         }
         device.quarantine = Some(crate::device::Quarantine { until: None });
         self.raise_incident(Question::TwinDevices { device: id.clone() }, None);
-        self.device_changed(id, "two devices answer to this id");
+        self.device_changed(id, "two devices have this ID");
         Reply::Done
     }
 
@@ -150,7 +150,7 @@ impl Kitchen {
             device.lanes.entry(*lane).or_default().content = Some(*content);
         }
         if !was_live {
-            self.device_changed(id, "its heart beats again");
+            self.device_changed(id, "its heartbeats have resumed");
         }
     }
 

@@ -78,11 +78,11 @@ impl Kitchen {
         self.check_new_id(new.id.as_str())?;
         let most = self.settings().pizzas_per_order_max;
         if new.items.is_empty() || new.items.len() as u32 > most {
-            let what = format!("an order has 1 to {most} pizzas, this one has {}", new.items.len());
+            let what = format!("an order must have 1 to {most} pizzas, this one has {}", new.items.len());
             return Err(Refusal::Invalid { what });
         }
         if new.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
-            return Err(Refusal::Invalid { what: format!("promise_ms is at most a day: {PROMISE_MS_MAX}") });
+            return Err(Refusal::Invalid { what: format!("promise_ms must not exceed one day: {PROMISE_MS_MAX}") });
         }
         if let Some(recipe) = new.items.iter().find(|r| !self.recipes.contains(r)) {
             return Err(Refusal::UnknownRecipe { recipe: recipe.clone() });

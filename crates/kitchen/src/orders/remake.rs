@@ -26,8 +26,8 @@ impl Kitchen {
         let Some(pizza) = self.pizzas.get(&id) else { return self.reply_for_missing_pizza(id, archive) };
         if pizza.state == PizzaState::Queued {
             let hint = match pizza.parked {
-                Some(incident) => format!("nothing of it is made yet: decide incident {incident}"),
-                None => "nothing of it is made yet".to_owned(),
+                Some(incident) => format!("work on it has not started: decide incident {incident}"),
+                None => "work on it has not started".to_owned(),
             };
             return Err(Refusal::NothingToRemake { pizza: id, state: "QUEUED".to_owned(), hint });
         }
@@ -61,13 +61,13 @@ impl Kitchen {
         }
         let hint = match ended.order.status {
             OrderStatus::Ready | OrderStatus::Collected => {
-                "the kitchen has given the order away: order what is bad anew"
+                "the order has left the kitchen: place a new order for a replacement"
             }
             OrderStatus::Cancelled
             | OrderStatus::Failed
             | OrderStatus::Returned
             | OrderStatus::Accepted
-            | OrderStatus::InProgress => "nothing is made for it any more",
+            | OrderStatus::InProgress => "its order is already closed",
         };
         let state = ended.order.status.as_str().to_owned();
         Err(Refusal::NothingToRemake { pizza: id, state, hint: hint.to_owned() })

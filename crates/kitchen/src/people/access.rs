@@ -73,7 +73,7 @@ impl TryFrom<String> for TokenHash {
     fn try_from(text: String) -> Result<Self, &'static str> {
         let is_digit = |b: u8| b.is_ascii_digit() || (b'a'..=b'f').contains(&b);
         let is_hash = text.len() == 64 && text.bytes().all(is_digit);
-        if is_hash { Ok(Self(text)) } else { Err("a token's hash has 64 hexadecimal digits") }
+        if is_hash { Ok(Self(text)) } else { Err("a token's hash must have 64 hexadecimal digits") }
     }
 }
 
@@ -143,10 +143,10 @@ impl NewToken {
     fn check(&self) -> Result<(), Refusal> {
         let invalid = |what: String| Err(Refusal::Invalid { what });
         if !is_name(&self.name) {
-            return invalid(format!("a token's name has 1 to {NAME_LENGTH_MAX} letters, digits and _ . @ -"));
+            return invalid(format!("a token's name must have 1 to {NAME_LENGTH_MAX} letters, digits and _ . @ -"));
         }
         if self.life_ms.is_some_and(|life| !(1_000..=LIFE_MS_MAX).contains(&life)) {
-            return invalid(format!("a token lives 1000 to {LIFE_MS_MAX} ms, or for ever"));
+            return invalid(format!("a token's lifetime must be 1000 to {LIFE_MS_MAX} ms, or unlimited"));
         }
         Ok(())
     }
@@ -184,7 +184,7 @@ impl Kitchen {
             return invalid(format!("the kitchen keeps at most {TOKENS_MAX} tokens: revoke some"));
         }
         if self.tokens.values().any(|known| known.new.hash == new.hash) {
-            return invalid("this token is in use under another id: draw a new one".to_owned());
+            return invalid("this token already exists with another ID: generate a new one".to_owned());
         }
         Ok(())
     }

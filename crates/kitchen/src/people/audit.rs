@@ -137,7 +137,7 @@ impl Kitchen {
         description: Description,
     ) -> AuditRecord {
         let (action, object, detail) = description;
-        let (outcome, refusal) = outcome(&entry.command, reply);
+        let (outcome, refusal) = outcome(&entry.command, reply, self.rules());
         let detail = if asked.change.is_empty() { detail } else { asked.change.clone() };
         AuditRecord {
             index: self.meta.index,
@@ -153,9 +153,9 @@ impl Kitchen {
     }
 }
 
-fn outcome(command: &Command, reply: &Reply) -> (AuditOutcome, String) {
+fn outcome(command: &Command, reply: &Reply, rules: crate::Rules) -> (AuditOutcome, String) {
     match (command, reply) {
-        (_, Reply::Refused(refusal)) => (AuditOutcome::Refused, refusal.to_string()),
+        (_, Reply::Refused(refusal)) => (AuditOutcome::Refused, refusal.to_stored_text(rules)),
         (Command::NoteAct { refused: Some(why), .. }, _) => (AuditOutcome::Refused, why.clone()),
         (Command::NoteAct { refused: None, .. }, _) => (AuditOutcome::Begun, String::new()),
         (_, Reply::Unchanged | Reply::Placed { created: false, .. }) => (AuditOutcome::Unchanged, String::new()),

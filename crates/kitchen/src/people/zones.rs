@@ -5,7 +5,7 @@ use crate::{AuditContext, HoldTarget, Kitchen, Question, Refusal, Reply, Rules};
 impl Kitchen {
     pub(crate) fn hold_zone(&mut self, zone: &str, held: bool, caller: &AuditContext) -> Result<Reply, Refusal> {
         if zone.len() > 48 {
-            return Err(Refusal::Invalid { what: "a zone's name has at most 48 bytes".to_owned() });
+            return Err(Refusal::Invalid { what: "a zone's name must have at most 48 bytes".to_owned() });
         }
         if !held {
             return self.resume_zone(zone, caller);

@@ -232,7 +232,7 @@ impl Kitchen {
         let Some(instruction) = self.outbox.remove(&id) else { return };
         let device = instruction.device;
         if self.devices.get(&device).is_some_and(|d| d.recovery == Recovery::SelfTest(id)) {
-            self.quarantine(&device, "its self-test brought no answer");
+            self.quarantine(&device, "its self-test timed out");
         }
     }
 }
