@@ -103,6 +103,7 @@ function draw() {
   at("who").textContent = `${desk.device} · ${desk.station.replace("-", " ")}`;
   set("what", what); set("note", note);
   set("pizza", t ? [t.recipe, `pizza ${t.pizza}`].filter(Boolean).join(" · ") : "");
+  set("extras", t?.extras ?? ""); set("wishes", t?.notes.length ? `Guest: ${t.notes.map(text => `“${text}”`).join(" ")}` : "");
   set("from", t?.from ?? ""); set("to", t?.to ?? "");
   at("way").classList.toggle("none", !t || !(t.from || t.to));
   set("last", desk.last ?? "");

@@ -4,7 +4,7 @@ import { may } from "./access.js";
 import { ask } from "./link.js";
 import { h, patch } from "./dom.js";
 import { store } from "./store.js";
-import { capital, heldBy, plain } from "./words.js";
+import { capital, heldBy, listWishes, plain } from "./words.js";
 
 const dialog = document.getElementById("dialog");
 const NO_LOCK_OUT = "Hold and maintenance are not lock-out/tag-out: isolate and lock a machine before you reach into it. The emergency stop is hard-wired and independent of this page.";
@@ -12,11 +12,12 @@ let asked = null;
 let opened = 0;
 
 /**
- * Asks for confirmation, then sends the chosen action. `all` lists the choices: [{ label, note, path, body, place, danger }]. For a choice with
- * `place`, the dialog also asks for a device's lane. `facts` are lines shown above the choices. Choices that the role does not permit are hidden.
+ * Asks for confirmation, then sends the chosen action. `all` lists the choices: [{ label, note, path, method, body, place, field, danger }]. For a choice with
+ * `place`, the dialog also asks for a device's lane, and with `field` for one more value.
+ * `facts` are lines shown above the choices. Choices that the role does not permit are hidden.
  */
 export function confirm(title, all, facts = []) {
-  const choices = all.filter(choice => may(choice.path));
+  const choices = all.filter(choice => may(choice.path, choice.method));
   // Create a new form each time the dialog opens, so that it does not still contain the reason for an earlier action.
   opened += 1;
   asked = { title, facts, choices, chosen: choices.length === 1 ? choices[0] : null, busy: false, fault: "", owners: [] };
@@ -36,6 +37,7 @@ function draw() {
     choices.length > 1 ? h("fieldset", {}, h("legend", {}, "Choose an action"), choices.map(choose)) : choices.map(c => c.note && h("p", {}, capital(c.note), ".")),
     /\/(hold|maintenance)$/.test(chosen?.path) && h("p.warn", { key: "lock-out" }, NO_LOCK_OUT),
     chosen?.place && h("label.field", { key: "place" }, "Where is the pizza?", h("select", { name: "place", required: true }, lanes())),
+    chosen?.field && h("label.field", { key: chosen.field.name }, chosen.field.label, h("input", { name: "field", required: true, ...chosen.field.input })),
     choices.length > 0 && h("label.field", { key: "actor" }, "Your name", h("input", { name: "actor", required: true, maxlength: 100, autocomplete: "off", value: suggestName(choices) })),
     choices.length > 0 && h("label.field", { key: "reason" }, "Reason", h("input", { name: "reason", required: true, maxlength: 200, autocomplete: "off" })),
     owners.length > 0 && askForOverride(owners),
@@ -64,6 +66,7 @@ async function carryOut(event) {
   const body = { ...chosen.body, actor: form.get("actor").trim(), reason: form.get("reason").trim() };
   localStorage.setItem("actor", body.actor);
   if (form.has("override")) body.override = form.getAll("override");
+  if (chosen.field) body[chosen.field.name] = chosen.field.read(form.get("field"));
   if (chosen.place) {
     const at = form.get("place").lastIndexOf("/");
     body.place = { device: form.get("place").slice(0, at), lane: Number(form.get("place").slice(at + 1)) };
@@ -71,7 +74,7 @@ async function carryOut(event) {
   Object.assign(asked, { busy: true, fault: "" });
   draw();
   try {
-    await ask(chosen.path, { body, limitMs: 10_000 });
+    await ask(chosen.path, { body, method: chosen.method, limitMs: 10_000 });
     dialog.close();
   } catch (error) {
     asked.owners = error.problem?.owners ?? [];
@@ -118,9 +121,11 @@ export function aboutZones(zones) {
     { label: `Hold ${zone}`, note: "its devices stop where they are", path: "/v1/kitchen/hold", body: { zone }, danger: true }]).filter(Boolean), describeZoneHolds());
 }
 
-export const cancelOrder = o => confirm(`Cancel order ${o.id}`, [{ label: "Cancel the order", note: `${o.items.join(", ")}. Pizzas that were already started are thrown away`, path: `/v1/orders/${encodeURIComponent(o.id)}/cancellation`, danger: true }]);
+const listRecipes = o => o.items.map(item => item.recipe ?? item).join(", ");
 
-export const handOut = o => confirm(`Hand out order ${o.id}`, [{ label: "Mark as handed out", note: o.items.join(", "), path: `/v1/orders/${encodeURIComponent(o.id)}/collection` }]);
+export const cancelOrder = o => confirm(`Cancel order ${o.id}`, [{ label: "Cancel the order", note: `${listRecipes(o)}. Pizzas that were already started are thrown away`, path: `/v1/orders/${encodeURIComponent(o.id)}/cancellation`, danger: true }]);
+
+export const handOut = o => confirm(`Hand out order ${o.id}`, [{ label: "Mark as handed out", note: listRecipes(o), path: `/v1/orders/${encodeURIComponent(o.id)}/collection` }], listWishes(o));
 
 /** Reports a bad pizza, so that it is made again. The new pizza has a new ID, so repeating the request has no further effect. */
 export const remake = (p, order) => confirm(`Pizza ${p.id} of order ${order.id}`, [{ label: "Make it again", note: `this ${p.recipe} is thrown away, wherever it is, and a new one is made`, path: `/v1/pizzas/${p.id}/remake`, danger: true }], [`${capital(p.recipe)}, ${plain(p.state)}`]);

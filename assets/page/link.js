@@ -38,9 +38,9 @@ function restrictConnections() {
 export const isMember = () => known.length === 0 || known.includes(location.origin);
 
 /** Sends a request. Throws an Error with a human-readable message, and with the problem document as `problem` if there is one. */
-export async function ask(path, { at = link.at, body, limitMs = READ_MS } = {}) {
+export async function ask(path, { at = link.at, body, method = "POST", limitMs = READ_MS } = {}) {
   const options = { signal: AbortSignal.timeout(limitMs), cache: "no-store", headers: headers() };
-  if (body) Object.assign(options, { method: "POST", headers: headers({ "content-type": "application/json" }), body: JSON.stringify(body) });
+  if (body) Object.assign(options, { method, headers: headers({ "content-type": "application/json" }), body: JSON.stringify(body) });
   const answer = await fetch(at + path, options);
   // The token is no longer valid. When the page reconnects, it asks for a new one.
   if (answer.status === 401) { refused(); leave(); }

@@ -8,6 +8,7 @@ import { cluster, linked } from "./cluster.js";
 import { h, patch } from "./dom.js";
 import { line, summary } from "./line.js";
 import { follow, link } from "./link.js";
+import { menu } from "./menu.js";
 import { ended, incidents, orders, ready } from "./orders.js";
 import { handleEntry, listeners, pump, sample, startIndex, store } from "./store.js";
 import { wall } from "./wall.js";
@@ -46,6 +47,7 @@ function drawPage() {
   at("people").hidden = questions.length === 0 && !isTablet();
   patch(at("incidents"), questions.length ? questions : [h("p.soft", {}, "No open questions.")]);
   patch(at("ready"), ready());
+  patch(at("menu"), menu());
   if (!isTablet()) {
     patch(at("line"), line());
     patch(at("orders"), orders());

@@ -4,8 +4,9 @@ import { may } from "./access.js";
 import { cancelOrder, decide, handOut, remake } from "./actions.js";
 import { h } from "./dom.js";
 import { link } from "./link.js";
+import { aboutArticle } from "./menu.js";
 import { left, since, store } from "./store.js";
-import { amount, capital, clock, plain, tone } from "./words.js";
+import { amount, capital, clock, describeWishes, listWishes, plain, tone } from "./words.js";
 
 /** If less than this time is left until an order's promised time, the order is shown as a warning. */
 const SOON_MS = 120_000;
@@ -17,7 +18,7 @@ const stage = { QUEUED: "", PREPPING: "prep", PREPPED: "prep", LOADING: "oven", 
 /** Returns the element for a pizza. If the pizza has been started and the role permits it, its name is a button that reports it as bad. */
 const chip = (p, o) => h("li.chip", { key: p.id, class: stage[p.state], title: `pizza ${p.id}` },
   p.state !== "QUEUED" && may(`/v1/pizzas/${p.id}/remake`) ? h("button.name", { onclick: () => remake(p, o), "aria-label": `${p.recipe}, ${plain(p.state)}: report as bad and make again` }, p.recipe) : h("b", {}, p.recipe), " ", plain(p.state),
-  p.waits_for && ` · waiting for ${p.waits_for.replaceAll("-", " ")}`, p.incident && ` · question ${p.incident}`);
+  p.waits_for && ` · waiting for ${p.waits_for.replaceAll("-", " ")}`, p.incident && ` · question ${p.incident}`, describeWishes(p) && h("i.wish", {}, ` · ${describeWishes(p)}`));
 
 /** Returns the open orders: late ones first, then those in progress, then the others. In each group, the oldest order comes first. */
 export function orders() {
@@ -36,6 +37,7 @@ function order(o) {
       h("span.promise", {}, late ? `late by ${clock(-promise)}` : `${clock(promise)} left`),
       may(`/v1/orders/${o.id}/cancellation`) && h("button.quiet", { onclick: () => cancelOrder(o), "aria-label": `cancel order ${o.id}` }, "Cancel")),
     h("ul.chips", {}, o.pizzas.map(p => chip(p, o))),
+    o.note && h("p.wish", {}, `Note: “${o.note}”`),
     o.discarded.length > 0 && h("small.warn", {}, `made again: ${o.discarded.map(d => plain(d.reason)).join(", ")}`));
 }
 
@@ -45,6 +47,7 @@ export function ready() {
   if (!store.handout.length) return [h("p.soft", {}, "No orders are ready.")];
   return [h("ul.handouts", {}, store.handout.map(o => h("li", { key: o.id },
     h("button.handout", { disabled: !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o), "aria-label": `hand out order ${o.id}` }, h("b", {}, o.id), h("span", {}, amount(o.items.length, "pizza")),
+      listWishes(o).map(line => h("small.wish", {}, line)),
       h("small.soft", {}, `ready ${clock(Math.max(0, Date.now() + link.skew - Date.parse(o.ended_at)))} ago`)))))];
 }
 
@@ -68,7 +71,8 @@ function question(i) {
     h("p", {}, h("b", {}, capital(plain(i.kind))), " ", h("span.soft", {}, `question ${i.id}, open for ${clock(since(i.raised_ago_ms, "incidents"))}`,
       itself !== undefined && ` · if nobody answers, the kitchen makes the safe choice in ${clock(Math.max(0, left(itself, "incidents")))}`)),
     h("p.text", { role: "alert" }, i.question),
-    h("div.row", {}, i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, capital(plain(d))))));
+    h("div.row", {}, i.ingredient && !i.device && h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", i.ingredient) }, "Enter stock"),
+      i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, capital(plain(d))))));
 }
 
 const escalation = e => h("p.escalation", { key: `e${e.id}` }, h("b.warn", {}, e.device), ` failed ${amount(e.failures, "time")} within ${Math.round(e.within_ms / 1000)} s, ${clock(since(e.ago_ms, "escalations"))} ago`);

@@ -21,6 +21,8 @@ const READS = [
   { name: "escalations", path: `/v1/escalations?${STALE}`, gap: 500, idle: 15_000, wakes: /escalated/ },
   { name: "statistics", path: `/v1/statistics?${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
   { name: "recipes", path: `/v1/recipes?${STALE}`, gap: 500, idle: 60_000, wakes: /recipe/ },
+  { name: "menu", path: `/v1/menu?${STALE}`, gap: 1_000, idle: 10_000, wakes: /recipe|menu|order|incident/, whole: true },
+  { name: "ingredients", path: `/v1/ingredients?${STALE}`, gap: 1_000, idle: 5_000, wakes: /recipe|menu|order|incident/ },
   { name: "cluster", read: readCluster, gap: 300, idle: 2_000, wakes: /charge/ },
   { name: "explanations", read: explainIdle, gap: 800, idle: 1_500, wakes: /device|attempt/ },
   { name: "strays", read: findStrays, gap: 500, idle: 1_500, wakes: /$^/ },
@@ -70,7 +72,7 @@ async function start(read, now) {
       const { json } = await ask(read.path);
       // The replica read its state about halfway through the round trip. Countdowns start at that time.
       store[`${read.name}At`] = (asked + performance.now()) / 2;
-      store[read.name] = json.items ?? json;
+      store[read.name] = read.whole ? json : json.items ?? json;
       if (read.name === "kitchen") noteCharge(json.in_charge);
       if (read.name === "kitchen" && !store.history.length) sample();
     }

@@ -28,3 +28,12 @@ export const tone = state => TONE.get(state) ?? "";
 
 /** Describes a hold: its owner, start and reason. */
 export const heldBy = hold => `held by ${hold.owner} since ${new Date(hold.since).toLocaleString([], { dateStyle: "short", timeStyle: "short" })}${hold.reason && ` (${hold.reason})`}`;
+
+/** Returns a pizza's size, options and note. */
+export const describeWishes = p => [p.extras, p.note && `“${p.note}”`].filter(Boolean).join(" · ");
+
+/** Returns a line for each pizza with allergens, options or a note, and one for the order's note. A guest's text always comes last. */
+export function listWishes(o) {
+  const describe = p => [p.recipe, p.allergens?.length && `allergens: ${p.allergens.join(", ")}`, describeWishes(p)].filter(Boolean);
+  return [...o.pizzas.map(describe).filter(parts => parts.length > 1).map(parts => parts.join(" · ")), o.note && `Note: “${o.note}”`].filter(Boolean);
+}

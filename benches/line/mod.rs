@@ -153,7 +153,7 @@ impl Bench {
         let item = |n: u64| menu[((self.orders + n) % 4) as usize].parse().expect("the recipe names are valid IDs");
         let items = (0..1 + self.orders % 3).map(item).collect();
         let id = format!("order-{}", self.orders).parse().expect("an order number is part of a valid ID");
-        self.apply(Command::PlaceOrder(NewOrder { id, items, priority: 0, promise_ms: None }));
+        self.apply(Command::PlaceOrder(NewOrder { id, items, note: String::new(), priority: 0, promise_ms: None }));
     }
 
     /// Delivers new instructions from the outbox to the devices.
@@ -261,6 +261,7 @@ impl Bench {
             results: Vec::new(),
             errors: Vec::new(),
             overdue: Vec::new(),
+            hoppers: Default::default(),
         };
         self.apply(Command::RecordReport { device: id.clone(), report });
     }

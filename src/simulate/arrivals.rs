@@ -28,6 +28,12 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
         finish_ms: chance.between(30_000, 60_000),
         oven_program: "reference".to_owned(),
         gates: Gates::default(),
+        allergens: Default::default(),
+        uses: Default::default(),
+        sizes: Default::default(),
+        options: Default::default(),
+        params: Default::default(),
+        is_removed: false,
     };
     (0..pizzas).map(&mut recipe).collect()
 }

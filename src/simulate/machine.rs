@@ -147,6 +147,7 @@ impl Machine {
             results: self.results.clone(),
             errors: Vec::new(),
             overdue: Vec::new(),
+            hoppers: Default::default(),
         }
     }
 }

@@ -234,8 +234,13 @@ impl<'a> Simulation<'a> {
         self.orders_to_come -= 1;
         let arrival = &self.plan.arrivals[n];
         let id = format!("order-{n}").parse().expect("an order number is part of a valid ID");
-        let new =
-            NewOrder { id, items: arrival.items.clone(), priority: arrival.priority, promise_ms: arrival.promise_ms };
+        let new = NewOrder {
+            id,
+            items: arrival.items.iter().cloned().map(Into::into).collect(),
+            note: String::new(),
+            priority: arrival.priority,
+            promise_ms: arrival.promise_ms,
+        };
         let order = new.id.clone();
         let reply = self.apply(Command::PlaceOrder(new));
         self.tally.placed(order, arrival, self.now, &reply, &self.kitchen);

@@ -21,7 +21,10 @@ use crate::support::{Kitchen, ask, sources};
 pub fn body(method: &str, path: &str, settings: &Value) -> Value {
     match path {
         "/v1/orders" | "/v1/orders/{id}" if method != "DELETE" => json!({ "items": ["margherita"] }),
-        "/v1/recipes/{id}" => {
+        "/v1/menu/sold-out" | "/v1/menu/available" => json!({ "kind": "recipe", "id": "7" }),
+        "/v1/ingredients/{id}/count" => json!({ "level": 7 }),
+        "/v1/ingredients/{id}/deliveries" => json!({ "id": "7", "amount": 7 }),
+        "/v1/recipes/{id}" if method != "DELETE" => {
             let mut recipe = serde_json::to_value(&built_in_menu()[0]).unwrap();
             recipe.as_object_mut().unwrap().retain(|name, _| name != "id" && name != "version");
             recipe
@@ -105,6 +108,8 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         };
         assert_eq!(first["action"], operation, "{method} {path}");
         let object = path.trim_start_matches("/v1/").replace("{id}", id_in(path));
+        // A sold-out mark is recorded under the article in the body.
+        let object = if path.starts_with("/v1/menu/") { "recipes/7".to_owned() } else { object };
         let named = first["object"].as_str().unwrap();
         // If the action creates an object, the record also contains the new ID, which is not in the path. For actions on the kitchen or the
         // cluster, it contains only the first part of the path.

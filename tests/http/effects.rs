@@ -58,7 +58,8 @@ async fn resources_changed_by(role: Role, polled: Option<ChangeLimits>) -> BTree
     let before = read_resources().await;
     // Skip routes that undo the changes made by other routes.
     let is_undo = |path: &str| ["/v1/kitchen/undrain", "/v1/kitchen/resume", "/v1/tokens/{id}"].contains(&path);
-    for (method, path, _) in RULES.iter().filter(|(method, path, _)| *method != "GET" && !is_undo(path)) {
+    let rules = RULES.iter().filter(|(method, path, _)| (*method, *path) != ("DELETE", "/v1/recipes/{id}"));
+    for (method, path, _) in rules.filter(|(method, path, _)| *method != "GET" && !is_undo(path)) {
         let sent = if *path == "/v1/backend/exchange" { exchange(role) } else { body(method, path, &settings) };
         call_as(&router, &token, method, &path.replace("{id}", id_in(path)), Some(sent)).await;
     }

@@ -13,6 +13,7 @@ mod events;
 mod fuzz;
 mod holds;
 mod kitchen;
+mod menu;
 mod orders;
 mod origins;
 mod page;

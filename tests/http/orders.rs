@@ -135,6 +135,7 @@ async fn order_stays_readable_during_archiving() {
             Command::PlaceOrder(NewOrder {
                 id: id.parse().unwrap(),
                 items: vec!["margherita".parse().unwrap()],
+                note: String::new(),
                 priority: 0,
                 promise_ms: None,
             })

@@ -45,6 +45,7 @@ pub async fn announce_devices(node: &RaftNode) {
             results: vec![],
             errors: vec![],
             overdue: vec![],
+            hoppers: Default::default(),
         };
         propose(Command::RecordReport { device, report }).await;
     }

@@ -182,6 +182,21 @@ def check_operator_actions(browser, kitchen):
     browser.wait_for("the page shows the held device", "document.querySelector('.device .state').textContent === 'held'")
 
 
+def check_menu(browser, kitchen, folder):
+    """Shows an order with a hostile note, then marks an option as sold out and enters a delivery."""
+    item = {"recipe": "funghi", "size": "large", "options": [{"id": "anchovies", "part": "left"}], "note": "<img src=x>"}
+    kitchen.put("/v1/orders/wishes", {"items": [item], "note": "ring twice", "priority": 100})
+    expected = "allergens: fish, gluten, milk · large, anchovies (left half) · “<img src=x>”"
+    browser.wait_for("the order can be handed out", f"document.getElementById('ready').textContent.includes('{expected}')", 180)
+    for name, action, value, shown in [("option Anchovies", "for a while", 30, "sold out until"), ("ingredient dough", "delivery", 9_000_000, " left")]:
+        browser.run(f"document.querySelector('#menu [aria-label=\"{name}\"]').click()")
+        browser.run(f"[...document.querySelectorAll('label.choice')].find(l => l.textContent.includes('{action}')).click()")
+        browser.run(f"document.querySelector('[name=field]').value = {value}")
+        browser.run(confirm_dialog(action, "checked"))
+        browser.wait_for(shown, f"!document.getElementById('dialog').open && document.getElementById('menu').textContent.includes('{shown}')")
+    browser.shoot(f"{folder}/menu.png")
+
+
 def check_override(browser, kitchen, folder):
     """Ends another person's hold. The page must show the owner, and ask for a second confirmation."""
     kitchen.ask("/v1/devices/robot4/hold", {"actor": "bob", "reason": "cleaning the gripper"})
@@ -416,6 +431,7 @@ def main(program, folder):
         time.sleep(8)
         shoot_all_sizes(browser, folder, "busy")
         check_keyboard(browser, folder)
+        check_menu(browser, kitchen, folder)
         check_suspended_replica(browser, kitchen)
         check_failover(browser, kitchen)
         shoot_all_sizes(browser, folder, "after-failover")

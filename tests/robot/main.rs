@@ -7,6 +7,7 @@ mod demo;
 mod failures;
 mod interface;
 mod kills;
+mod menu;
 #[path = "../support/process.rs"]
 mod process;
 mod rig;

@@ -51,10 +51,18 @@ impl Request {
         let ms = self.params.get("ms").and_then(Value::as_u64).unwrap_or(0);
         let seconds = ("seconds".to_owned(), json!(format!("{}.{:03}", ms / 1_000, ms % 1_000)));
         let convert = |(name, value): (String, Value)| {
-            (format!("DEVICE_{}", name.to_uppercase()), value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+            let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+            let is_note = ["note", "order_note"].contains(&name.as_str());
+            (format!("DEVICE_{}", name.to_uppercase()), if is_note { strip_symbols(&text) } else { text })
         };
         list_fields(self).into_iter().chain([seconds]).map(convert).collect()
     }
+}
+
+/// Replaces ASCII symbols other than commas and full stops with spaces. Scripts often pass variables to `ssh`, `eval` or a robot's
+/// own language, where a guest's quotes or semicolons would become code.
+fn strip_symbols(note: &str) -> String {
+    note.replace(|c: char| c.is_control() || (c.is_ascii_punctuation() && !matches!(c, ',' | '.')), " ")
 }
 
 fn list_fields(object: &impl Serialize) -> Map<String, Value> {
@@ -77,6 +85,7 @@ pub(crate) struct Message {
     pub(crate) mode: Option<Mode>,
     pub(crate) estop: Option<bool>,
     pub(crate) stopped: Option<bool>,
+    pub(crate) hoppers: Option<Value>,
     pub(crate) telem: Option<Map<String, Value>>,
 }
 

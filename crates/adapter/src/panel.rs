@@ -92,6 +92,9 @@ impl Panel {
         if let Some(is_stopped) = message.stopped.filter(|_| !self.is_robot()) {
             reported.condition = is_stopped.then_some(Condition::Stopped);
         }
+        if let Some(hoppers) = &message.hoppers {
+            reported.hoppers = brigade_protocol::read_hoppers(hoppers);
+        }
         reported.telem = message.telem.clone().or(reported.telem.take());
     }
 

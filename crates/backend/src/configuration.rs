@@ -14,7 +14,7 @@ use super::store::StoredConfiguration;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Document {
-    /// Recipes by name.
+    /// Recipes by name. Null removes a recipe from the menu.
     #[schema(value_type = BTreeMap<Id, Value>)]
     pub recipes: BTreeMap<Id, Value>,
     /// Settings by name.

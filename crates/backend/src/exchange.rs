@@ -21,6 +21,8 @@ use super::store::{Error, OrderRow};
 const HELD_MAX: usize = 10_000;
 /// Maximum length of each text field in a log line, in bytes.
 const TEXT_MAX: usize = 4_096;
+/// Maximum size of the assignments in a response. A polled kitchen accepts 1 MiB, and the largest order has about 170 KiB.
+const ASSIGNMENTS_BYTES_MAX: usize = 512 << 10;
 /// Minimum time before the same instructions are sent again, in milliseconds. A kitchen needs time to act on them.
 const RESEND_MS: Millis = 1_000;
 
@@ -142,7 +144,7 @@ impl Backend {
             lease_ms: self.options().lease_ms,
             acknowledged: absorbed.row.cursor,
             logs_acknowledged: (!request.logs.is_empty()).then_some(absorbed.row.logs_cursor),
-            assignments: new.map(|row| assignment(row, wall)).collect(),
+            assignments: limit_size(new.map(|row| assignment(row, wall))),
             revoked: self.revoked(kitchen, &own, &held, &absorbed.mentioned).await?,
             cancellations: cancelled.map(cancellation).collect(),
             configuration: self.configuration_for(kitchen, request.configuration).await?,
@@ -215,9 +217,20 @@ fn assignment(row: &OrderRow, wall: u64) -> Assignment {
         order: row.id.clone(),
         assignment: row.standing.assignment,
         items: row.body.items.clone(),
+        note: row.body.note.clone(),
         priority: row.body.priority,
         promise_ms: (row.placed_wall + row.body.promise_ms).saturating_sub(wall),
     }
+}
+
+/// Returns the assignments that fit into one response. The others follow in the next one.
+fn limit_size(assignments: impl Iterator<Item = Assignment>) -> Vec<Assignment> {
+    let mut bytes = 0;
+    let fits = |assignment: &Assignment| {
+        bytes += serde_json::to_vec(assignment).map_or(0, |json| json.len());
+        bytes <= ASSIGNMENTS_BYTES_MAX
+    };
+    assignments.take_while(fits).collect()
 }
 
 fn cancellation(row: &OrderRow) -> Cancellation {

@@ -59,6 +59,15 @@ pub enum Exclusion {
     /// The kitchen can't make one of the items at the moment.
     #[error("does not offer {0}")]
     NotOffered(Id),
+    /// The kitchen's recipe lacks a size or an option, or allows fewer portions of it.
+    #[error("does not offer {0}")]
+    UnknownOption(String),
+    /// An item is sold out in the kitchen.
+    #[error("{0} is sold out")]
+    SoldOut(String),
+    /// The kitchen would drop the order's options or notes.
+    #[error("needs an upgrade for options and notes")]
+    TooOld,
     /// The kitchen has just returned this order.
     #[error("returned this order")]
     Returned,

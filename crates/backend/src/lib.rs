@@ -22,6 +22,7 @@ pub mod explain;
 mod input;
 mod keeper;
 pub mod new_order;
+mod offers;
 mod options;
 pub mod order;
 mod placing;

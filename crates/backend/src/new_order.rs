@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_protocol::{Id, Millis};
+use brigade_protocol::{Item, Millis, item};
 
 /// Maximum number of pizzas in one order.
 pub const ITEMS_MAX: usize = 100;
@@ -14,9 +14,13 @@ pub const PROMISE_MS_MAX: Millis = 86_400_000;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewOrder {
-    /// One recipe for each pizza, 1 to 100.
+    /// One item for each pizza, 1 to 100.
     #[schema(min_items = 1, max_items = 100)]
-    pub items: Vec<Id>,
+    pub items: Vec<Item>,
+    /// The guest's note for the whole order: one line of at most 500 bytes.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 500)]
+    pub note: String,
     /// Priority: higher values go first; the default is 0.
     #[serde(default)]
     #[schema(minimum = -128, maximum = 127)]
@@ -55,7 +59,7 @@ impl NewOrder {
         if !(1_000..=PROMISE_MS_MAX).contains(&self.promise_ms) {
             return Some(format!("promise_ms is {}: use 1000 to {PROMISE_MS_MAX}", self.promise_ms));
         }
-        self.place.and_then(|place| place.fault())
+        item::check_order(&self.items, &self.note).err().or_else(|| self.place.and_then(|place| place.fault()))
     }
 }
 

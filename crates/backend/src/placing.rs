@@ -25,6 +25,12 @@ pub enum PlaceError {
     /// No kitchen offers one of the recipes.
     #[error("no kitchen offers the recipe {0}: see /v1/menu")]
     UnknownRecipe(Id),
+    /// No kitchen offers an item with its size and options.
+    #[error("no kitchen offers {0}: see /v1/menu")]
+    UnknownOption(String),
+    /// Each kitchen that offers the items has sold out one of them.
+    #[error("{0} is sold out: see /v1/menu")]
+    SoldOut(String),
     /// No kitchen can currently take the order.
     #[error("no kitchen can make this order at the moment: try again later")]
     NoKitchen(Vec<Other>),
@@ -128,7 +134,8 @@ impl Backend {
         let mut directory = self.directory();
         // An order that has already been accepted is made even if it will be late.
         let late_ms_max = is_new.then_some(self.options().late_ms_max);
-        let wanted = Wanted { items: &body.items, promise_ms, late_ms_max, returned_by };
+        let wanted =
+            Wanted { items: &body.items, note: &body.note, due_wall: None, promise_ms, late_ms_max, returned_by };
         let choice = self.best_kitchen(&directory, body, &wanted)?;
         directory.assigned(&choice.kitchen, body.items.len() as u64);
         Ok(choice)
@@ -137,17 +144,22 @@ impl Backend {
     /// Estimates when and where an order would be ready. Stores nothing.
     pub fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
         let (items, promise_ms) = (&body.items, body.promise_ms);
-        let wanted = Wanted { items, promise_ms, late_ms_max: None, returned_by: None };
+        let wanted =
+            Wanted { items, note: &body.note, due_wall: None, promise_ms, late_ms_max: None, returned_by: None };
         self.best_kitchen(&self.directory(), body, &wanted)
     }
 
     fn best_kitchen(&self, directory: &Directory, body: &NewOrder, wanted: &Wanted) -> Result<Choice, PlaceError> {
-        if let Some(recipe) = body.items.iter().find(|recipe| !directory.knows(recipe)) {
-            return Err(PlaceError::UnknownRecipe(recipe.clone()));
+        if let Some(recipe) =
+            body.items.iter().map(|item| Id::from(&item.recipe)).find(|recipe| !directory.knows(recipe))
+        {
+            return Err(PlaceError::UnknownRecipe(recipe));
         }
         let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
         choose_kitchen(wanted, &candidates).map_err(|no| match no {
-            NoKitchen::Now(why) => PlaceError::NoKitchen(why),
+            NoKitchen::Now(why) => {
+                super::offers::blame_menus(wanted, &candidates).unwrap_or(PlaceError::NoKitchen(why))
+            }
             NoKitchen::TooLate { earliest_ms } => PlaceError::TooLate { earliest_ms },
         })
     }

@@ -8,7 +8,7 @@
 use serde::{Deserialize, Serialize};
 
 use brigade_protocol::exchange::Report;
-use brigade_protocol::{Id, Millis};
+use brigade_protocol::{Id, Item, Millis};
 
 use super::explain::{Exclusion, Explanation, Numbers, Other};
 
@@ -26,8 +26,11 @@ const OTHERS_MAX: usize = 5;
 /// An order's requirements.
 #[derive(Clone, Debug)]
 pub struct Wanted<'a> {
-    /// One recipe for each pizza.
-    pub items: &'a [Id],
+    /// One item for each pizza.
+    pub items: &'a [Item],
+    pub note: &'a str,
+    /// For an order for later: the time when it is due, in milliseconds since 1970.
+    pub due_wall: Option<u64>,
     /// Time until the order is due, in milliseconds from now.
     pub promise_ms: Millis,
     /// Maximum acceptable lateness, in milliseconds. The order is rejected if it would exceed this. None means no limit.
@@ -152,9 +155,10 @@ fn score(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Result<Numbers, Excl
     if wanted.returned_by == Some(candidate.id) {
         return Err(Exclusion::Returned);
     }
+    super::offers::check_menu(wanted, candidate.report)?;
     let mut slowest_ms = 0;
-    for recipe in wanted.items {
-        let quote = candidate.report.quotes.get(recipe).ok_or_else(|| Exclusion::NotOffered(recipe.clone()))?;
+    for recipe in wanted.items.iter().map(|item| Id::from(&item.recipe)) {
+        let quote = candidate.report.quotes.get(&recipe).ok_or(Exclusion::NotOffered(recipe))?;
         slowest_ms = slowest_ms.max(quote.p95_ms);
     }
     let report = candidate.report;

@@ -34,7 +34,15 @@ impl Pool {
 }
 
 fn choose(items: &[Id], candidates: &[Candidate<'_>]) -> Result<Choice, NoKitchen> {
-    let wanted = Wanted { items, promise_ms: 1_800_000, late_ms_max: Some(900_000), returned_by: None };
+    let items = &items.iter().map(|id| id.as_str().parse().expect("a valid ID")).collect::<Vec<_>>();
+    let wanted = Wanted {
+        items,
+        note: "",
+        due_wall: None,
+        promise_ms: 1_800_000,
+        late_ms_max: Some(900_000),
+        returned_by: None,
+    };
     choose_kitchen(&wanted, candidates)
 }
 

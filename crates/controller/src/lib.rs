@@ -6,6 +6,7 @@ pub mod config;
 pub mod http;
 pub mod leader;
 pub mod node;
+mod offers;
 
 /// Mutates valid input for the decoder tests. Shared with tests/decoders.
 #[cfg(test)]

@@ -79,6 +79,8 @@ pub struct Status {
     pub holds: Vec<Hold>,
     /// Currently active errors.
     pub errors: Vec<Fault>,
+    /// Amount of each ingredient in the device. Update it no later than the end of the `prep` that changed it.
+    pub hoppers: brigade_protocol::dish::Amounts,
     /// Telemetry, for display.
     pub telem: Option<Map<String, Value>>,
     /// Restricts which tasks may start now. Used when a person stands in for a robot and starts each task manually. If None, any task
@@ -89,7 +91,17 @@ pub struct Status {
 impl Default for Status {
     fn default() -> Self {
         let (condition, holds, errors, telem, begins) = (None, vec![], vec![], None, None);
-        Self { mode: Mode::Automatic, condition, estop: false, accepts: true, holds, errors, telem, begins }
+        Self {
+            mode: Mode::Automatic,
+            condition,
+            estop: false,
+            accepts: true,
+            holds,
+            errors,
+            hoppers: Default::default(),
+            telem,
+            begins,
+        }
     }
 }
 

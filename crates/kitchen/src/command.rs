@@ -8,13 +8,13 @@ use super::access::NewToken;
 use super::assignment::{AssignedOrder, BackendAnswer};
 use super::audit::AuditContext;
 use super::device::Facts;
-use super::ids::{DeviceId, Epoch, InstructionId, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
+use super::ids::{DeviceId, Epoch, InstructionId, Millis, NodeId, OrderId, PizzaId, TokenId};
 use super::incident::Decision;
 use super::recipe::{Recipe, Settings};
 use super::refusal::Refusal;
 use super::report::Report;
 use super::rules::Rules;
-use super::{ClusterId, Rival};
+use super::{ClusterId, Item, MenuChange, Rival};
 
 /// An entry in the Raft log: a command with the proposer's timestamp.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,6 +60,8 @@ pub enum Command {
         /// The complete recipe.
         recipe: Recipe,
     },
+    /// Changes sold-out marks or stock, or removes a recipe. Since rules version 6.
+    ChangeMenu(MenuChange),
     /// Replaces the site's settings.
     Configure {
         /// The complete settings.
@@ -192,8 +194,11 @@ pub enum Command {
 pub struct NewOrder {
     /// Client-supplied ID, which also serves as the idempotency key.
     pub id: OrderId,
-    /// One recipe for each pizza.
-    pub items: Vec<RecipeId>,
+    /// One item for each pizza.
+    pub items: Vec<Item>,
+    /// The guest's note for the whole order. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub note: String,
     /// Orders with a higher priority go first. 0 is normal.
     pub priority: i8,
     /// Promised completion time, in milliseconds from now. If None, the site's default applies.

@@ -88,6 +88,8 @@ pub enum Event {
     },
     /// A recipe was added or changed.
     RecipeChanged { recipe: String, version: u32 },
+    /// A sold-out mark or the counted stock changed, or a recipe was removed.
+    MenuChanged { article: String, change: String },
     /// An API token was added.
     TokenAdded {
         token: TokenId,

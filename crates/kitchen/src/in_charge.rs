@@ -40,6 +40,7 @@ impl Kitchen {
             | Command::CollectOrder { .. }
             | Command::PutRecipe { .. }
             | Command::Configure { .. }
+            | Command::ChangeMenu(_)
             | Command::Drain { .. }
             | Command::HoldZone { .. }
             | Command::DirectDevice { .. }

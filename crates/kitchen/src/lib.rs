@@ -13,6 +13,7 @@ pub mod command;
 pub mod devices;
 pub mod event;
 pub mod in_charge;
+pub mod menu;
 pub mod orders;
 pub mod people;
 pub mod recipe;
@@ -39,7 +40,7 @@ pub use access::{NewToken, Role, Token, TokenHash};
 pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
 pub use audit::{AuditContext, AuditOutcome, AuditRecord};
-pub use brigade_types::{ClusterId, Conveyor, ids, report, text, vocabulary};
+pub use brigade_types::{ClusterId, Conveyor, Item, dish, ids, item, report, text, vocabulary};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
@@ -49,6 +50,7 @@ pub use holds::{Hold, HoldTarget};
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
 pub use in_charge::InCharge;
 pub use incident::{Decision, Incident, Question};
+pub use menu::MenuChange;
 pub use order::{ArchivedOrder, Order, OrderStatus};
 pub use outbox::{After, Instruction, Op, Params, Task};
 pub use pizza::{Custody, Pizza, PizzaState, Place, Spoiled};
@@ -194,6 +196,9 @@ pub struct Kitchen {
     meta: Meta,
     settings: Table<u8, Settings>,
     recipes: Table<RecipeId, Recipe>,
+    marks: Table<menu::Article, menu::Mark>,
+    stock: Table<ids::IngredientId, menu::Stock>,
+    refills: Table<menu::Refill, menu::Warning>,
     orders: Orders,
     pizzas: Pizzas,
     attempts: Attempts,
@@ -214,6 +219,9 @@ impl PartialEq for Kitchen {
         self.meta == other.meta
             && self.settings == other.settings
             && self.recipes == other.recipes
+            && self.marks == other.marks
+            && self.stock == other.stock
+            && self.refills == other.refills
             && self.orders == other.orders
             && self.pizzas == other.pizzas
             && self.attempts == other.attempts
@@ -258,6 +266,7 @@ impl Kitchen {
             Command::CancelOrder { order, reason } => self.cancel_order(order, reason, archive),
             Command::CollectOrder { order } => self.collect_order(order, archive),
             Command::PutRecipe { recipe } => self.put_recipe(recipe),
+            Command::ChangeMenu(change) => self.change_menu(change),
             Command::Configure { settings } => self.configure(settings),
             Command::Drain { draining } => self.drain(*draining),
             Command::HoldZone { zone, held, actor } => self.hold_zone(zone, *held, &entry.caller_or(actor)),
@@ -298,6 +307,7 @@ impl Kitchen {
         recipe.check()?;
         self.check_new_id(recipe.id.as_str())?;
         self.check_bake(recipe)?;
+        self.check_ordered_options(recipe)?;
         let before = self.recipes.get(&recipe.id);
         let version = before.map_or(1, |r| r.version + 1);
         if before.is_some_and(|r| Recipe { version: 0, ..r.clone() } == Recipe { version: 0, ..recipe.clone() }) {
@@ -305,6 +315,7 @@ impl Kitchen {
         }
         self.recipes.insert(recipe.id.clone(), Recipe { version, ..recipe.clone() });
         self.pizzas.recipes_changed();
+        self.update_contents(&recipe.id);
         self.event(Event::RecipeChanged { recipe: recipe.id.to_string(), version });
         Ok(Reply::Done)
     }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::ids::{DeviceId, Millis, RecipeId};
+use super::dish::{Allergens, Amounts, FreeParams, RecipeOption, RecipeSize};
+use super::ids::{DeviceId, Millis, OptionId, RecipeId};
 use super::is_zero;
 use super::refusal::Refusal;
 use super::rules::Rules;
@@ -40,6 +41,22 @@ pub struct Recipe {
     /// Camera inspections after each step.
     #[serde(default)]
     pub gates: Gates,
+    /// Allergens of the pizza without options. This field and the following ones exist since rules version 6.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub allergens: Allergens,
+    /// Ingredients of one pizza.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub uses: Amounts,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub sizes: BTreeMap<OptionId, RecipeSize>,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub options: BTreeMap<OptionId, RecipeOption>,
+    /// Parameters for the devices' programs.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub params: FreeParams,
+    /// A removed recipe is kept for open orders, and so that its version numbers are never reused.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub is_removed: bool,
 }
 
 /// Camera inspections after each step. The pizza waits for the verdict.
@@ -71,9 +88,11 @@ pub enum Gate {
 }
 
 impl Recipe {
-    /// Refuses control characters. `apply` does not call this, because old logs may contain them.
+    /// Refuses control characters and oversized `params`. `apply` does not call this, because old logs may contain such characters.
     pub fn check_texts(&self) -> Result<(), String> {
         crate::text::refuse_controls("title", &self.title)?;
+        self.list_option_titles().try_for_each(|title| crate::text::refuse_controls("title", title))?;
+        crate::dish::check_params(&self.params)?;
         crate::text::refuse_controls("oven_program", &self.oven_program)
     }
 
@@ -117,7 +136,7 @@ impl Recipe {
                 format!("title or oven_program of recipe {} is too long: use at most 200 and 100 bytes", self.id);
             return Err(Refusal::Invalid { what });
         }
-        Ok(())
+        self.check_dish().map_err(|why| Refusal::Invalid { what: format!("recipe {} {why}", self.id) })
     }
 }
 
@@ -136,6 +155,12 @@ pub fn built_in_menu() -> Vec<Recipe> {
         finish_ms: finish_s * 1_000,
         oven_program: format!("{id}-320"),
         gates: Gates { prep: Gate::Wanted, bake: Gate::Wanted, finish: Gate::Wanted },
+        allergens: Allergens::new(),
+        uses: Amounts::new(),
+        sizes: BTreeMap::new(),
+        options: BTreeMap::new(),
+        params: FreeParams::new(),
+        is_removed: false,
     };
     vec![
         recipe("margherita", "Margherita", 45, 150, 30),

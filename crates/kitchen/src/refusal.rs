@@ -16,6 +16,18 @@ pub enum Refusal {
     /// The order contains a recipe that is not on the menu.
     #[error("recipe {recipe} is not on the menu: see /v1/recipes")]
     UnknownRecipe { recipe: RecipeId },
+    /// The recipe does not offer this size or option.
+    #[error("recipe {recipe} does not offer {option}: see /v1/menu")]
+    UnknownOption { recipe: RecipeId, option: crate::ids::OptionId },
+    /// An item needs something that is sold out.
+    #[error("{recipe} can't be ordered, because {article} is sold out: see /v1/menu")]
+    SoldOut { recipe: RecipeId, article: crate::menu::Article, until_wall: Option<u64> },
+    /// The menu has no such recipe, option or ingredient.
+    #[error("the menu has no {article}: see /v1/recipes")]
+    NotOnMenu { article: crate::menu::Article },
+    /// The ID belongs to a delivery of another amount.
+    #[error("delivery {delivery} was entered with another amount: use a new ID for a new delivery")]
+    DeliveryKeyReused { delivery: crate::ids::DeliveryId },
     /// The ID is already in use by an order with different content.
     #[error("order {order} already exists with different content: use a new ID for a new order")]
     IdempotencyKeyReused { order: OrderId },

@@ -16,6 +16,7 @@ use super::Kitchen;
 use super::access::Role;
 use super::command::{Command, Directive, Reply};
 use super::event::Event;
+use super::item::is_plain_order;
 
 /// Version of the state machine's behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -41,6 +42,8 @@ impl Rules {
     pub const CONVEYORS: Self = Self(5);
     /// Refusals are stored in their current wording (`refusal`).
     pub const PLAIN_REFUSALS: Self = Self(6);
+    /// Items have options and notes, recipes have ingredients, and dishes can be sold out (`menu`).
+    pub const MENU: Self = Self(6);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(6);
 }
@@ -63,6 +66,11 @@ impl Command {
     pub fn since(&self) -> Rules {
         match self {
             Self::Configure { settings } => settings.since(),
+            Self::PutRecipe { recipe } => recipe.since(),
+            Self::ChangeMenu(_) => Rules::MENU,
+            Self::PlaceOrder(new) if !is_plain_order(&new.items, &new.note) => Rules::MENU,
+            Self::TakeAssignment(new) if !is_plain_order(&new.items, &new.note) => Rules::MENU,
+            Self::RecordReport { report, .. } if !report.hoppers.is_empty() => Rules::MENU,
             Self::LimitBakes { .. } | Self::DirectDevice { directive: Directive::HeatOff, .. } => Rules::SAFE_FOOD,
             Self::AddToken { new, .. } if new.role == Role::Shop => Rules::SAFE_FOOD,
             Self::NoteAuditSent { .. } => Rules::OWNED_HOLDS,
@@ -75,7 +83,6 @@ impl Command {
             Self::PlaceOrder(_)
             | Self::CancelOrder { .. }
             | Self::CollectOrder { .. }
-            | Self::PutRecipe { .. }
             | Self::Drain { .. }
             | Self::HoldZone { .. }
             | Self::DirectDevice { .. }

@@ -133,6 +133,7 @@ fn state() -> State {
             InstructionResult { id: instruction(1041, 0), res: CommandResult::RejectedBusy },
         ],
         errors: vec![],
+        hoppers: Default::default(),
         telem: None,
     }
 }

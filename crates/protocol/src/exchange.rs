@@ -13,9 +13,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_types::Millis;
+use brigade_types::{Item, Millis};
 
 use super::Id;
+use super::offer::Offer;
 
 /// Version of the exchange protocol.
 pub const EXCHANGE_VERSION: u8 = 1;
@@ -172,6 +173,9 @@ pub struct Report {
     /// For each recipe, the estimated time until a newly ordered pizza would be ready. Recipes that are not listed can't currently be
     /// ordered from this kitchen.
     pub quotes: BTreeMap<Id, QuoteMs>,
+    /// Options, allergens and availability of each recipe. Missing before rules version 6.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub menu: BTreeMap<Id, Offer>,
     /// Number of unresolved incidents.
     pub open_incidents: u64,
     /// Number of outcomes that the backend has not acknowledged.
@@ -262,8 +266,11 @@ pub struct Assignment {
     pub order: Id,
     /// Assignment number.
     pub assignment: u64,
-    /// Recipe IDs, one for each pizza.
-    pub items: Vec<Id>,
+    /// One item for each pizza. Only kitchens that report a `menu` receive sizes, options or notes.
+    pub items: Vec<Item>,
+    /// The guest's note for the whole order.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub note: String,
     /// Priority. Orders with higher values are started first; the default is 0.
     pub priority: i8,
     /// Time until the order is due, in milliseconds from now.
@@ -287,9 +294,9 @@ pub struct Cancellation {
 pub struct Configuration {
     /// Version number. It increases with every change.
     pub version: u64,
-    /// New or changed recipes by name. Recipes that are not listed stay unchanged.
+    /// New or changed recipes by name. Recipes that are not listed stay unchanged, and null removes a recipe.
     #[serde(default)]
-    #[schema(value_type = BTreeMap<Id, Object>)]
+    #[schema(value_type = BTreeMap<Id, Value>)]
     pub recipes: BTreeMap<Id, serde_json::Value>,
     /// Changed settings by name.
     #[serde(default)]

@@ -59,6 +59,12 @@ impl From<DeviceId> for Id {
     }
 }
 
+impl From<&brigade_types::RecipeId> for Id {
+    fn from(id: &brigade_types::RecipeId) -> Self {
+        Self(id.as_str().into())
+    }
+}
+
 impl From<Id> for String {
     fn from(id: Id) -> String {
         id.as_str().to_owned()

@@ -13,6 +13,7 @@ mod facts;
 mod id;
 mod lease;
 mod observation;
+pub mod offer;
 mod params;
 mod payload;
 pub mod signature;
@@ -28,12 +29,12 @@ pub use lease::{Heartbeat, Lease};
 pub use observation::Observation;
 pub use params::Params;
 pub use payload::{Message, Payload, decode, encode, instruction_id_of};
-pub use state::{Fault, Fence, Hold, InstructionResult, Level, Reported, State, TaskLine};
+pub use state::{Fault, Fence, Hold, InstructionResult, Level, Reported, State, TaskLine, read_hoppers};
 pub use topic::{Leaf, Topic, controller_filters, device_filters};
 
 pub use brigade_types::{
-    Action, ClusterId, CommandResult, Condition, Content, Conveyor, DeviceId, DeviceKind, Epoch, InstructionId, Lane,
-    Millis, Mode, NodeId, Report, TaskState, Verdict,
+    Action, ClusterId, CommandResult, Condition, Content, Conveyor, DeviceId, DeviceKind, Epoch, InstructionId, Item,
+    Lane, Millis, Mode, NodeId, Report, TaskState, Verdict, dish, ids, item,
 };
 
 /// Protocol version, sent in every `v` field.

@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::id::Id;
+use brigade_types::dish::FreeParams;
+use brigade_types::ids::OptionId;
+use brigade_types::item::Choice;
 use brigade_types::{Action, DeviceId, Lane, Millis};
 
 /// Parameters of an action. Unused parameters are omitted.
@@ -42,6 +45,21 @@ pub struct Params {
     /// Shelf to use (`shelve`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shelf: Option<Id>,
+    /// Ordered size. This and the following parameters are for `prep`, `bake`, `finish` and `inspect`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub size: Option<OptionId>,
+    /// Ordered options.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub options: Vec<Choice>,
+    /// The guest's note for this pizza. It is untrusted text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
+    /// The guest's note for the whole order. It is untrusted text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub order_note: Option<String>,
+    /// The recipe's `params`, unchanged.
+    #[serde(skip_serializing_if = "FreeParams::is_empty")]
+    pub recipe_params: FreeParams,
 }
 
 impl Params {

@@ -27,6 +27,7 @@ macro_rules! payloads {
 
         /// A message of any type.
         #[derive(Clone, Debug, PartialEq)]
+        #[allow(clippy::large_enum_variant, reason = "messages are handled one at a time")]
         pub enum Message {
             $(#[doc = concat!("A `", stringify!($leaf), "`.")] $payload($payload),)*
         }

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cmd::Attempt;
 use super::id::{Act, Id, boot};
+use brigade_types::dish::{AMOUNT_MAX, Amounts, HOPPERS_MAX};
 use brigade_types::{
     AttemptId, ClusterId, CommandResult, Condition, Content, Epoch, InstructionId, Lane, Millis, Mode, PizzaId, Report,
     TaskId, TaskReport, TaskState,
@@ -38,6 +39,9 @@ pub struct State {
     /// Results of the latest instructions.
     pub cmds: Vec<InstructionResult>,
     pub errors: Vec<Fault>,
+    /// Amount of each ingredient in the device, in the units that the recipes use.
+    #[serde(default, deserialize_with = "deserialize_hoppers", skip_serializing_if = "Amounts::is_empty")]
+    pub hoppers: Amounts,
     /// Measurements, for display. Ovens use the names from OPC 30200.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub telem: Option<serde_json::Map<String, serde_json::Value>>,
@@ -159,6 +163,7 @@ impl State {
             results: self.cmds.iter().map(|cmd| (cmd.id, cmd.res)).collect(),
             errors: self.errors.iter().map(|fault| shortened(&fault.code, CODE_LENGTH_MAX)).collect(),
             overdue: self.errors.iter().filter_map(Fault::overdue_pizza).collect(),
+            hoppers: self.hoppers.clone(),
         };
         Reported { report, foreign_tasks }
     }
@@ -193,6 +198,17 @@ impl Fault {
         let task: TaskId = self.task.as_ref().filter(|_| self.code == "OVERDUE")?.as_str().parse().ok()?;
         Some(task.pizza)
     }
+}
+
+/// Reads the levels of hoppers. Rounds and limits numbers, and skips other entries: a broken sensor must not hide the rest of a state.
+pub fn read_hoppers(hoppers: &serde_json::Value) -> Amounts {
+    let entries = hoppers.as_object().into_iter().flatten();
+    let levels = entries.filter_map(|(id, level)| Some((id.parse().ok()?, AMOUNT_MAX.min(level.as_f64()? as u64))));
+    levels.take(HOPPERS_MAX).collect()
+}
+
+fn deserialize_hoppers<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Amounts, D::Error> {
+    serde_json::Value::deserialize(deserializer).map(|hoppers| read_hoppers(&hoppers))
 }
 
 fn shortened(text: &str, length_max: usize) -> String {

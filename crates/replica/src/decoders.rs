@@ -32,6 +32,7 @@ fn entries() -> Vec<LogEntry> {
         Command::PlaceOrder(NewOrder {
             id: "o1".parse().expect("a valid ID"),
             items: vec!["margherita".parse().expect("a valid ID"); 3],
+            note: String::new(),
             priority: -1,
             promise_ms: Some(900_000),
         }),

@@ -44,8 +44,8 @@ fn bad_id(what: &'static str, text: &str) -> BadId {
 
 /// Declares an ID type that contains validated text and is cheap to clone.
 macro_rules! text_id {
-    ($(#[$doc:meta])* $name:ident, $what:literal) => {
-        $(#[$doc])*
+    ($(#[doc = $doc:literal])* $name:ident, $what:literal) => {
+        $(#[doc = $doc])*
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(try_from = "String", into = "String")]
         pub struct $name(Arc<str>);
@@ -70,6 +70,15 @@ macro_rules! text_id {
                 if is_dot_segment(&text) { Ok(Self(text.into())) } else { text.parse() }
             }
         }
+
+        impl utoipa::PartialSchema for $name {
+            fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
+                let text = utoipa::openapi::ObjectBuilder::new().schema_type(utoipa::openapi::Type::String);
+                text.pattern(Some("^[A-Za-z0-9_.:-]{1,48}$")).description(Some(concat!($($doc),*).trim())).into()
+            }
+        }
+
+        impl utoipa::ToSchema for $name {}
 
         impl From<$name> for String {
             fn from(id: $name) -> String {
@@ -105,6 +114,26 @@ text_id!(
     /// ID of a recipe on the menu.
     RecipeId,
     "recipe id"
+);
+text_id!(
+    /// ID of an option or a size. Recipes that use the same ID share its sold-out mark.
+    OptionId,
+    "option id"
+);
+text_id!(
+    /// ID of an ingredient.
+    IngredientId,
+    "ingredient id"
+);
+text_id!(
+    /// Tag of an allergen, such as `milk`.
+    AllergenId,
+    "allergen id"
+);
+text_id!(
+    /// ID of a delivery, chosen by the client that enters it.
+    DeliveryId,
+    "delivery id"
 );
 text_id!(
     /// ID of an API token. The ID is public; the token itself is secret.

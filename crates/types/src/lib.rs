@@ -1,8 +1,10 @@
-//! Types shared by the kitchen and the device protocol: IDs, vocabulary and device reports.
+//! Types shared by the kitchen and the device protocol: IDs, vocabulary, order items and device reports.
 
 mod cluster_id;
 mod conveyor;
+pub mod dish;
 pub mod ids;
+pub mod item;
 pub mod report;
 pub mod text;
 pub mod vocabulary;
@@ -10,6 +12,7 @@ pub mod vocabulary;
 pub use cluster_id::ClusterId;
 pub use conveyor::Conveyor;
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
+pub use item::Item;
 pub use report::{
     Ages, AttemptId, CommandResult, Condition, Content, Job, Mode, Report, TaskId, TaskReport, TaskState,
 };

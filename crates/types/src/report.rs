@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::dish::Amounts;
 use super::ids::{Epoch, InstructionId, Lane, Millis, PizzaId};
 
 /// Operating mode, which determines who is allowed to control the device. The modes are defined by VDA 5050.
@@ -296,4 +297,7 @@ pub struct Report {
     /// Pizzas named in an oven's OVERDUE errors. Since rules version 3.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overdue: Vec<PizzaId>,
+    /// Levels of the device's hoppers. Since rules version 6.
+    #[serde(default, skip_serializing_if = "Amounts::is_empty")]
+    pub hoppers: Amounts,
 }

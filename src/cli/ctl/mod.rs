@@ -21,6 +21,9 @@ mod failure;
 mod food_safety;
 mod holds;
 mod incidents;
+mod ingredients;
+mod item;
+mod menu;
 mod orders;
 mod recipes;
 mod said;
@@ -100,7 +103,13 @@ pub enum Action {
     /// Manage devices and their broker access.
     #[command(subcommand)]
     Devices(devices::Devices),
-    /// Manage the menu: list, show, put.
+    /// Show the menu, and mark dishes as sold out or available.
+    #[command(subcommand)]
+    Menu(menu::Menu),
+    /// Manage the stock: list, deliver, count, forget.
+    #[command(subcommand)]
+    Ingredients(ingredients::Ingredients),
+    /// Manage recipes: list, show, put, remove.
     #[command(subcommand)]
     Recipes(recipes::Recipes),
     /// Manage the site's settings: show, put.
@@ -173,6 +182,8 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Quote(quote) => explain::quote(&session, quote, out).await,
         Action::Explain(explain) => explain::run(&session, explain, out).await,
         Action::Devices(devices) => devices::run(&session, devices, out).await,
+        Action::Menu(action) => menu::run(&session, action, out).await,
+        Action::Ingredients(action) => ingredients::run(&session, action, out).await,
         Action::Recipes(recipes) => recipes::run(&session, recipes, out).await,
         Action::Settings(settings) => recipes::settings(&session, settings, out).await,
         Action::Incidents(incidents) => incidents::run(&session, incidents, out).await,

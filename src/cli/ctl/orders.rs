@@ -31,8 +31,13 @@ pub enum Orders {
     /// Place an order.
     Place {
         /// Recipe IDs, one per pizza.
-        #[arg(long = "recipe", required = true, num_args = 1..)]
-        recipes: Vec<String>,
+        ///
+        /// A size, options and a note may follow: 'funghi,size=large,cheese=2,olives/left,onions=0,note=well done'.
+        #[arg(long = "recipe", required = true, num_args = 1.., value_parser = super::item::parse_item)]
+        recipes: Vec<Value>,
+        /// Note for the whole order.
+        #[arg(long)]
+        note: Option<String>,
         /// Order ID; specify one to make retries idempotent. [default: random]
         #[arg(long)]
         id: Option<String>,
@@ -69,9 +74,12 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             session.print(out, &page, list)
         }
         Orders::Show { id } => show(session, &id, out).await,
-        Orders::Place { recipes, id, priority, within_s } => {
+        Orders::Place { recipes, note, id, priority, within_s } => {
             let id = id.unwrap_or_else(|| format!("ctl-{:016x}", rand::random::<u64>()));
             let mut body = json!({ "items": recipes, "priority": priority });
+            if let Some(note) = note {
+                body["note"] = note.into();
+            }
             if let Some(s) = within_s {
                 body["promise_ms"] = s.saturating_mul(1_000).into();
             }
@@ -128,7 +136,8 @@ fn describe(o: &Value) -> String {
         ("order", text(o, "/id")),
         ("number", text(o, "/number")),
         ("status", status),
-        ("items", text(o, "/items")),
+        ("items", super::item::describe_items(o)),
+        ("note", text(o, "/note")),
         ("placed", text(o, "/placed_at")),
         ("promised", format!("{} (in {})", text(o, "/promised_at"), span(o, "/promised_in_ms"))),
         ("ended", format!("{} (took {}, late {})", text(o, "/ended_at"), span(o, "/took_ms"), span(o, "/late_ms"))),
@@ -143,9 +152,17 @@ fn pizzas_of(order: &Value) -> &[Value] {
 fn pizzas(all: &[Value]) -> String {
     let row = |p: &Value| {
         let place = if p["place"].is_null() { text(p, "/custody") } else { text(p, "/place") };
-        [text(p, "/id"), text(p, "/recipe"), text(p, "/state"), place, span(p, "/since_ms"), span(p, "/burns_in_ms")]
+        [
+            text(p, "/id"),
+            text(p, "/recipe"),
+            text(p, "/state"),
+            place,
+            span(p, "/since_ms"),
+            span(p, "/burns_in_ms"),
+            text(p, "/allergens"),
+        ]
     };
-    table(["PIZZA", "RECIPE", "STATE", "WHERE", "SINCE", "BURNS IN"], all.iter().map(row))
+    table(["PIZZA", "RECIPE", "STATE", "WHERE", "SINCE", "BURNS IN", "ALLERGENS"], all.iter().map(row))
 }
 
 fn attempts(history: &Value) -> String {

@@ -27,6 +27,11 @@ pub enum Recipes {
         /// JSON file with the recipe, as printed by `--json recipes show`.
         file: PathBuf,
     },
+    /// Take a recipe off the menu; accepted orders are still made.
+    Remove {
+        /// Recipe ID.
+        id: String,
+    },
 }
 
 #[derive(Clone, Debug, Subcommand)]
@@ -49,6 +54,10 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
         Recipes::Show { id } => {
             let answer = session.client.get(&path(&id)).await?;
             session.print(out, &answer, describe)
+        }
+        Recipes::Remove { id } => {
+            let answer = session.client.send(Method::DELETE, &path(&id), serde_json::json!({})).await?;
+            session.print(out, &answer, super::menu::describe)
         }
         Recipes::Put { id, file } => {
             let mut recipe = read(&file)?;

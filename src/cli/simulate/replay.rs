@@ -6,7 +6,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::kitchen::{Recipe, RecipeId};
+use crate::kitchen::Recipe;
 use crate::simulate::plan::Arrival;
 use crate::tls::Dialer;
 
@@ -39,7 +39,7 @@ struct Order {
     status: String,
     #[serde(default)]
     priority: i8,
-    items: Vec<RecipeId>,
+    items: Vec<crate::kitchen::Item>,
     placed_at: String,
     promised_at: Option<String>,
 }
@@ -93,7 +93,7 @@ fn from_json(text: &str) -> Result<Vec<Order>> {
 fn arrivals(orders: Vec<Order>, menu: &[Recipe]) -> Result<Vec<Arrival>> {
     let mut arrivals = Vec::new();
     for order in orders.into_iter().filter(|o| o.status != "CANCELLED") {
-        let unknown = order.items.iter().find(|item| menu.iter().all(|r| r.id != **item));
+        let unknown = order.items.iter().find(|item| menu.iter().all(|r| r.id != item.recipe));
         if let Some(item) = unknown {
             bail!("order {} contains {item}, which is not on the menu: use a --menu that contains it", order.id);
         }
@@ -102,7 +102,12 @@ fn arrivals(orders: Vec<Order>, menu: &[Recipe]) -> Result<Vec<Arrival>> {
         let placed = wall(&order.placed_at)?;
         let promised = order.promised_at.as_deref().map(wall).transpose()?;
         let promise_ms = promised.map(|at| at.saturating_sub(placed)).filter(|ms| *ms > 0);
-        arrivals.push(Arrival { at: placed, items: order.items, promise_ms, priority: order.priority });
+        arrivals.push(Arrival {
+            at: placed,
+            items: crate::kitchen::item::list_recipes(&order.items),
+            promise_ms,
+            priority: order.priority,
+        });
     }
     arrivals.sort_by_key(|a| a.at);
     let first = arrivals.first().map_or(0, |a| a.at);

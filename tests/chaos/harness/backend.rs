@@ -91,7 +91,14 @@ impl Backend {
         let mut known = self.known();
         let order = format!("backend-{}", known.orders.len()).parse().expect("the ID is valid");
         let items = vec!["quick".parse().expect("the ID is valid"); pizzas];
-        known.orders.push(Assignment { order, assignment: 1, items, priority: 0, promise_ms: 1_800_000 });
+        known.orders.push(Assignment {
+            order,
+            assignment: 1,
+            items,
+            note: String::new(),
+            priority: 0,
+            promise_ms: 1_800_000,
+        });
     }
 
     /// Returns true if the kitchen has reported a final status for every order.

@@ -22,9 +22,9 @@ pub async fn decide_incidents(api: &Api, brokers: &[String], history: impl Fn() 
             Some("where_is_pizza") => (incident["pizza"].as_str().and_then(|p| place_of(&history(), p)), "pizza_gone"),
             Some("item_fails") => (None, "retry"),
             Some("judge_pizza") => (None, "good"),
-            Some("remove_from_counter" | "obeys_another_controller" | "ignores_instructions" | "twin_devices") => {
-                (None, "resolved")
-            }
+            Some(
+                "remove_from_counter" | "obeys_another_controller" | "ignores_instructions" | "twin_devices" | "refill",
+            ) => (None, "resolved"),
             _ => continue,
         };
         let is_clear = match place {

@@ -93,8 +93,9 @@ fn routing_us() -> Result<Distribution> {
         travel_ms: n as u64 * 7_919 % 600_000,
     };
     let candidates: Vec<Candidate<'_>> = ids.iter().enumerate().map(candidate).collect();
-    let items: Vec<Id> = ["margherita", "quattro", "salami"].map(str::parse).into_iter().collect::<Result<_, _>>()?;
-    let wanted = Wanted { items: &items, promise_ms: 1_800_000, late_ms_max: None, returned_by: None };
+    let items: Vec<_> = ["margherita", "quattro", "salami"].map(str::parse).into_iter().collect::<Result<_, _>>()?;
+    let wanted =
+        Wanted { items: &items, note: "", due_wall: None, promise_ms: 1_800_000, late_ms_max: None, returned_by: None };
     let took = (0..2_000).map(|_| {
         let began = Instant::now();
         std::hint::black_box(choose_kitchen(&wanted, &candidates)).ok();

@@ -12,6 +12,9 @@ from urllib.parse import quote, urlsplit
 PAUSE_SECONDS = 0.2
 ATTEMPT_SECONDS = 10
 
+# A recipe ID, or an object with `recipe`, `size`, `options` and `note`.
+Item = str | dict[str, Any]
+
 
 class OptionalOrderFields(TypedDict, total=False):
     promised_in_ms: int | None
@@ -24,7 +27,7 @@ class Order(OptionalOrderFields):
     id: str
     number: int
     status: str
-    items: list[str]
+    items: list[Item]
     pizzas: list[dict[str, Any]]
     promised_at: str
 
@@ -46,9 +49,12 @@ class Kitchen:
         self._headers = {"authorization": f"Bearer {token.strip()}"} if token else {}
         self._tls, self._timeout, self._current = ssl.create_default_context(cafile=ca), timeout, 0
 
-    def place_order(self, id: str, items: Sequence[str], *, priority: int = 0, promise_ms: int | None = None) -> Order:
+    def place_order(
+        self, id: str, items: Sequence[Item], *, note: str = "", priority: int = 0, promise_ms: int | None = None
+    ) -> Order:
         """Orders one pizza per recipe in `items`. Repeating the call with the same ID never creates a second order."""
-        return self._request_order("PUT", id, body={"items": items, "priority": priority, "promise_ms": promise_ms})
+        body = {"items": items, "priority": priority, "promise_ms": promise_ms}
+        return self._request_order("PUT", id, body={**body, "note": note} if note else body)
 
     def get_order(self, id: str) -> Order:
         return self._request_order("GET", id)
@@ -68,7 +74,7 @@ class Kitchen:
             time.sleep(PAUSE_SECONDS)
         return order
 
-    def get_quote(self, items: Sequence[str]) -> Quote:
+    def get_quote(self, items: Sequence[Item]) -> Quote:
         return cast(Quote, self.request("POST", "/v1/quotes", {"items": items}, idempotent=True))
 
     def request(self, method: str, path: str, body: object = None, *, idempotent: bool = False) -> Any:

@@ -14,6 +14,7 @@ class Status(TypedDict, total=False):
     mode: Literal["AUTOMATIC", "INTERVENED", "MANUAL", "SERVICE", "STARTUP"]
     estop: bool
     stopped: bool
+    hoppers: dict[str, int]
     telem: dict[str, float | bool | str]
 
 

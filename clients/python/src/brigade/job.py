@@ -18,6 +18,12 @@ class Job:
         self.lane: int = request.get("lane", 0)
         self.pizza: str = request.get("pizza", "")
         self.recipe: str = request.get("recipe", "")
+        self.size: str = request.get("size", "")
+        self.options: list[Message] = request.get("options", [])
+        self.recipe_params: Message = request.get("recipe_params", {})
+        # Guests write the notes. Never put them into a command or a script.
+        self.note: str = request.get("note", "")
+        self.order_note: str = request.get("order_note", "")
         self.oven: str = request.get("oven", "")
         self.shelf: str = request.get("shelf", "")
         self.slot: int = request.get("slot", 0)

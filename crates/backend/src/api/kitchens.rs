@@ -216,17 +216,21 @@ pub async fn show(
 pub struct Menu {
     /// Recipes, ordered by name.
     items: Vec<MenuItem>,
+    /// Recipes that are sold out in all open kitchens.
+    sold_out: Vec<MenuItem>,
 }
 
-/// A recipe that can currently be ordered.
+/// A recipe, with the options and allergens of all open kitchens.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct MenuItem {
     /// Name of the recipe.
     recipe: String,
-    /// Number of kitchens that offer the recipe.
+    /// Number of kitchens that offer the recipe and have not sold it out.
     kitchens: u64,
-    /// Time until the pizza is ready in the fastest kitchen, in milliseconds (95th percentile).
-    ready_in_ms: u64,
+    /// Time until the pizza is ready in the fastest kitchen, in milliseconds (95th percentile). Null if it is sold out.
+    ready_in_ms: Option<u64>,
+    #[serde(flatten)]
+    offer: protocol::offer::Offer,
 }
 
 /// `GET /v1/menu`: lists the recipes that can currently be ordered.
@@ -245,13 +249,18 @@ pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody
             matches!(directory.state_of(row, backend.options(), now), KitchenState::Normal | KitchenState::Degraded);
         let quotes = row.report.iter().filter(|_| is_open).flat_map(|report| &report.quotes);
         for (recipe, quote) in quotes {
-            let new = || MenuItem { recipe: recipe.to_string(), kitchens: 0, ready_in_ms: u64::MAX };
+            let offer = row.report.as_ref().and_then(|report| report.menu.get(recipe)).cloned().unwrap_or_default();
+            let new = || MenuItem { recipe: recipe.to_string(), kitchens: 0, ready_in_ms: None, offer: offer.clone() };
             let item = items.entry(recipe.to_string()).or_insert_with(new);
-            item.kitchens += 1;
-            item.ready_in_ms = item.ready_in_ms.min(quote.p95_ms);
+            if offer.sold_out.is_none() {
+                item.kitchens += 1;
+                item.ready_in_ms = Some(quote.p95_ms.min(item.ready_in_ms.unwrap_or(u64::MAX)));
+            }
+            crate::offers::merge_offer(&mut item.offer, offer);
         }
     }
-    JsonBody(Menu { items: items.into_values().collect() })
+    let (items, sold_out) = items.into_values().partition(|item| item.kitchens > 0);
+    JsonBody(Menu { items, sold_out })
 }
 
 /// Backend and kitchen counters.

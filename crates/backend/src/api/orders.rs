@@ -32,7 +32,7 @@ use super::views::{HistoryView, OrderView};
     request_body = NewOrder,
     responses((status = 201, body = OrderView), (status = 200, body = OrderView)),
     extensions(("x-problems" = json!([
-        Kind::UnknownRecipe, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::NoKitchen,
+        Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::NoKitchen,
     ]))),
 )]
 pub async fn place(
@@ -65,7 +65,7 @@ pub async fn place(
     request_body = NewOrder,
     responses((status = 201, body = OrderView), (status = 200, body = OrderView)),
     extensions(("x-problems" = json!([
-        Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::IdempotencyKeyReused,
+        Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::NoKitchen,
     ]))),
 )]
@@ -288,7 +288,7 @@ pub struct QuoteView {
     tag = "orders",
     request_body = NewOrder,
     responses((status = 200, body = QuoteView)),
-    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::CapacityExceeded, Kind::NoKitchen]))),
+    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen]))),
 )]
 pub async fn quote(
     State(backend): State<Backend>,

@@ -39,6 +39,8 @@ problems! {
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
     /// The state of the order does not allow this request.
     OrderState = 409 "order-state" "Invalid order state",
+    /// An item is sold out in all kitchens that could make the order.
+    SoldOut = 409 "sold-out" "Sold out",
     /// The version in If-Match is not the current one.
     VersionChanged = 412 "version-changed" "Version has changed",
     /// The body is larger than the limit.
@@ -51,6 +53,8 @@ problems! {
     UnknownField = 422 "unknown-field" "Unknown field",
     /// No kitchen offers the recipe.
     UnknownRecipe = 422 "unknown-recipe" "Recipe not on the menu",
+    /// No kitchen offers an item with this size, option or quantity.
+    UnknownOption = 422 "unknown-option" "Option not offered",
     /// The ID or key was already used for a different order or token.
     IdempotencyKeyReused = 422 "idempotency-key-reused" "Idempotency key already used",
     /// No kitchen can deliver the order in time.
@@ -114,6 +118,8 @@ impl From<PlaceError> for Problem {
             PlaceError::BadId(error) => error.into(),
             PlaceError::Reused(order) => Self::new(Kind::IdempotencyKeyReused, detail).with("order", order.as_str()),
             PlaceError::UnknownRecipe(recipe) => Self::new(Kind::UnknownRecipe, detail).with("recipe", recipe.as_str()),
+            PlaceError::UnknownOption(_) => Self::new(Kind::UnknownOption, detail),
+            PlaceError::SoldOut(_) => Self::new(Kind::SoldOut, detail),
             PlaceError::NoKitchen(why) => {
                 Self::new(Kind::NoKitchen, detail).with("kitchens", json!(why)).retry_after(10)
             }

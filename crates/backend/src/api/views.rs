@@ -29,8 +29,11 @@ pub struct OrderView {
     pub cancel_requested: bool,
     /// Reason for a cancellation, failure or return.
     pub reason: Option<String>,
-    /// One recipe for each pizza.
-    pub items: Vec<String>,
+    /// One item for each pizza.
+    pub items: Vec<brigade_protocol::Item>,
+    /// The guest's note for the whole order. It is untrusted text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
     /// Priority: higher values go first.
     pub priority: i8,
     /// Promised time from placing the order to delivery, in milliseconds.
@@ -61,7 +64,8 @@ impl OrderView {
             assignment: row.standing.assignment,
             cancel_requested: row.standing.cancel_requested,
             reason: Some(row.reason.clone()).filter(|reason| !reason.is_empty()),
-            items: row.body.items.iter().map(ToString::to_string).collect(),
+            items: row.body.items.clone(),
+            note: Some(row.body.note.clone()).filter(|note| !note.is_empty()),
             priority: row.body.priority,
             promise_ms: row.body.promise_ms,
             promise_in_ms: promised as i64 - wall as i64,

@@ -8,6 +8,7 @@ mod isolation;
 #[path = "../../../../tests/support/fake_kitchen.rs"]
 mod kitchen;
 mod leases;
+mod menu;
 mod operating;
 mod orders;
 mod polling;

@@ -171,6 +171,11 @@ fn menu(config: &Config, faults: &mut Vec<Error>) {
     }
     let refused = |refusal: Refusal| Error::Value(refusal.to_string());
     faults.extend(recipes.iter().filter_map(|recipe| Recipe::check(recipe).err()).map(refused));
+    let fault = |recipe: &Recipe| recipe.check_texts().err().map(|why| format!("menu.recipes: {}: {why}", recipe.id));
+    // Earlier releases accepted control characters in this file.
+    faults.extend(
+        recipes.iter().filter(|r| r.since() >= brigade_kitchen::Rules::MENU).filter_map(fault).map(Error::Value),
+    );
 }
 
 /// Returns the address on which a node listens: `chosen` if it is set, otherwise the advertised address.

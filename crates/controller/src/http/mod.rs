@@ -25,9 +25,11 @@ mod forward;
 mod health;
 mod history;
 mod incidents;
+mod ingredients;
 mod kitchen;
 mod list;
 mod logs;
+mod menu;
 mod metrics;
 mod orders;
 mod origin;
@@ -222,7 +224,13 @@ fn kitchen_routes() -> OpenApiRouter<Api> {
         .routes(routes!(recipes::settings, recipes::configure))
         .routes(routes!(kitchen::statistics))
         .routes(routes!(recipes::list))
-        .routes(routes!(recipes::show, recipes::put))
+        .routes(routes!(recipes::show, recipes::put, menu::remove_recipe))
+        .routes(routes!(menu::show))
+        .routes(routes!(menu::mark_sold_out))
+        .routes(routes!(menu::mark_available))
+        .routes(routes!(ingredients::list))
+        .routes(routes!(ingredients::count, ingredients::forget))
+        .routes(routes!(ingredients::deliver))
 }
 
 fn operator_routes() -> OpenApiRouter<Api> {

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
-use brigade_kitchen::{ArchivedOrder, Command, Kitchen, Millis, NewOrder, Order, OrderId, RecipeId, Refusal, Reply};
+use brigade_kitchen::{ArchivedOrder, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply};
 use brigade_protocol::Id as IdText;
 
 use super::Api;
@@ -24,9 +24,13 @@ use super::views::order::OrderView;
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
 pub struct NewOrderBody {
-    /// Recipe IDs, one for each pizza. The setting `pizzas_per_order_max` limits their number.
-    #[schema(value_type = Vec<IdText>, min_items = 1, max_items = 1_000)]
-    pub(super) items: Vec<RecipeId>,
+    /// Items, one for each pizza. The setting `pizzas_per_order_max` limits their number.
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub(super) items: Vec<Item>,
+    /// The guest's note for the whole order: one line of at most 500 bytes.
+    #[serde(default)]
+    #[schema(max_length = 500)]
+    pub(super) note: String,
     /// Priority of the order. Orders with a higher number are made first.
     #[serde(default)]
     #[schema(minimum = -128, maximum = 127)]
@@ -35,6 +39,16 @@ pub struct NewOrderBody {
     #[serde(default)]
     #[schema(value_type = Option<u64>, maximum = 86_400_000)]
     pub(super) promise_ms: Option<Millis>,
+}
+
+impl NewOrderBody {
+    /// Keeps oversized orders out of the log.
+    pub(super) fn check_items(&self) -> Result<(), Problem> {
+        if !(1..=1_000).contains(&self.items.len()) {
+            return Err(Problem::new(Kind::Invalid, format!("items has {} recipes: use 1 to 1000", self.items.len())));
+        }
+        brigade_kitchen::item::check_order(&self.items, &self.note).map_err(|why| Problem::new(Kind::Invalid, why))
+    }
 }
 
 /// `PUT /v1/orders/{id}`: places an order with a client-supplied ID.
@@ -64,6 +78,7 @@ pub struct NewOrderBody {
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::KitchenDraining,
         Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
+        Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
     ]))),
 )]
 pub async fn place(
@@ -74,8 +89,9 @@ pub async fn place(
     Json(body): Json<NewOrderBody>,
 ) -> Result<Response, Problem> {
     api.refuse_if_disk_nearly_full(&id)?;
-    let NewOrderBody { items, priority, promise_ms } = body;
-    let new = NewOrder { id: id.clone(), items, priority, promise_ms };
+    body.check_items()?;
+    let NewOrderBody { items, note, priority, promise_ms } = body;
+    let new = NewOrder { id: id.clone(), items, note, priority, promise_ms };
     let created = match api.write(requester.context_from_headers()?, Command::PlaceOrder(new)).await? {
         Reply::Placed { created, .. } => created,
         Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
@@ -122,6 +138,7 @@ pub async fn place(
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
+        Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
     ]))),
 )]
 pub async fn create(

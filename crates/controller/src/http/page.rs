@@ -35,7 +35,7 @@ const fn script(path: &'static str, text: &'static str) -> File {
 
 const INDEX: File = File { path: "/", kind: HTML, text: include_str!("../../../../assets/kitchen.html") };
 
-const FILES: [File; 16] = [
+const FILES: [File; 17] = [
     File { path: "/brigade.css", kind: CSS, text: include_str!("../../../../assets/brigade.css") },
     File { path: "/kitchen.css", kind: CSS, text: include_str!("../../../../assets/kitchen.css") },
     script("/page/main.js", include_str!("../../../../assets/page/main.js")),
@@ -51,6 +51,7 @@ const FILES: [File; 16] = [
     script("/page/chart.js", include_str!("../../../../assets/page/chart.js")),
     script("/page/alarm.js", include_str!("../../../../assets/page/alarm.js")),
     script("/page/belt.js", include_str!("../../../../assets/page/belt.js")),
+    script("/page/menu.js", include_str!("../../../../assets/page/menu.js")),
     script("/page/wall.js", include_str!("../../../../assets/page/wall.js")),
 ];
 

@@ -49,6 +49,10 @@ problems! {
     UnknownToken = 404 "unknown-token" "Unknown token",
     /// No recipe has the ID in the path.
     NoSuchRecipe = 404 "no-such-recipe" "No such recipe",
+    /// The menu has no such recipe, option or ingredient.
+    NotOnMenu = 404 "not-on-menu" "Not on the menu",
+    /// An item needs something that is sold out. `sold_out` names it, and `until` is the end of its mark, if any.
+    SoldOut = 409 "sold-out" "Sold out",
     /// The order can no longer be cancelled. `order_status` contains its status.
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
     /// The order can't be collected in its current status. `order_status` contains that status.
@@ -85,6 +89,8 @@ problems! {
     UnknownField = 422 "unknown-field" "Unknown field",
     /// The order contains a recipe that is not on the menu.
     UnknownRecipe = 422 "unknown-recipe" "Recipe not on the menu",
+    /// An item has a size or an option that its recipe does not offer.
+    UnknownOption = 422 "unknown-option" "Option not offered",
     /// This ID or idempotency key was already used for a different request.
     IdempotencyKeyReused = 422 "idempotency-key-reused" "Idempotency key already used",
     /// The given node can't become the leader.
@@ -164,6 +170,15 @@ impl From<Refusal> for Problem {
         let of = |kind| Self::new(kind, &detail);
         match refusal {
             Refusal::UnknownRecipe { recipe } => of(Kind::UnknownRecipe).with("recipe", recipe.as_str()),
+            Refusal::UnknownOption { recipe, option } => {
+                of(Kind::UnknownOption).with("recipe", recipe.as_str()).with("option", option.as_str())
+            }
+            Refusal::SoldOut { recipe, article, until_wall } => {
+                let problem = of(Kind::SoldOut).with("recipe", recipe.as_str()).with("sold_out", article.to_string());
+                problem.with("until", until_wall.map(brigade_web::rfc3339))
+            }
+            Refusal::NotOnMenu { .. } => of(Kind::NotOnMenu),
+            Refusal::DeliveryKeyReused { .. } => of(Kind::IdempotencyKeyReused),
             Refusal::IdempotencyKeyReused { order } => of(Kind::IdempotencyKeyReused).with("order", order.as_str()),
             Refusal::UnknownOrder { order } => of(Kind::UnknownOrder).with("order", order.as_str()),
             Refusal::PointOfNoReturn { order, status } => {

@@ -27,13 +27,10 @@ pub const PATH: &str = "/v1/quotes";
     tag = "orders",
     request_body = NewOrderBody,
     responses((status = 200, body = QuoteView)),
-    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::KitchenOutOfOrder]))),
+    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenOutOfOrder]))),
 )]
 pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Result<Answer<QuoteView>, Problem> {
-    if body.items.is_empty() || body.items.len() > 1_000 {
-        let detail = format!("items has {} recipes: use 1 to 1000", body.items.len());
-        return Err(Problem::new(Kind::Invalid, detail));
-    }
+    body.check_items()?;
     if body.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
         return Err(Problem::new(
             Kind::Invalid,
@@ -44,11 +41,9 @@ pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Re
 }
 
 fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteView, Problem> {
-    if let Some(recipe) = body.items.iter().find(|id| kitchen.recipe(id).is_none()) {
-        return Err(Refusal::UnknownRecipe { recipe: recipe.clone() }.into());
-    }
+    kitchen.admit_items(&body.items, &[], 0)?;
     let promise_ms = body.promise_ms.unwrap_or(kitchen.settings().promise_ms);
-    let quote = kitchen.quote(&body.items, body.priority, body.promise_ms);
+    let quote = kitchen.quote(&brigade_kitchen::item::list_recipes(&body.items), body.priority, body.promise_ms);
     let quote = quote.ok_or_else(|| {
         let detail = format!("the kitchen is {}: see /v1/kitchen", kitchen.status().text());
         Problem::new(Kind::KitchenOutOfOrder, detail).retry_after(30)

@@ -61,6 +61,7 @@ pub async fn show(
         (status = 200, body = RecipeView, description = "The recipe existed and was replaced."),
         (status = 201, body = RecipeView, description = "The recipe was created."),
     ),
+    extensions(("x-problems" = json!([Kind::RulesTooOld]))),
 )]
 pub async fn put(
     State(api): State<Api>,
@@ -71,11 +72,12 @@ pub async fn put(
     let recipe = body.named(id.clone());
     recipe.check_texts().map_err(|why| Problem::new(Kind::Invalid, why))?;
     let before = api.node().with_kitchen(|kitchen| kitchen.recipe(&id).map(RecipeView::of));
+    let is_new = before.is_none();
     let change = before.map_or("new".to_owned(), |before| changes(&before, &RecipeView::of(&recipe), &["version"]));
     let reply =
         api.write(AuditContext { change, ..requester.context_from_headers()? }, Command::PutRecipe { recipe }).await?;
     let mut answer = api.read_now(|kitchen, _| kitchen.recipe(&id).map(RecipeView::of)).or(|| no_such(&id))?;
-    if reply != Reply::Unchanged && answer.body.version == 1 {
+    if reply != Reply::Unchanged && is_new {
         answer.status = axum::http::StatusCode::CREATED;
     }
     Ok(answer)

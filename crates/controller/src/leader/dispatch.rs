@@ -212,6 +212,19 @@ fn to_params(params: &Params) -> protocol::Params {
         lane: params.station.as_ref().map(|p| p.lane),
         stage: id(&params.stage),
         shelf: params.shelf.as_ref().map(|p| p.device.clone().into()),
+        ..params.details.as_deref().cloned().map(convert_details).unwrap_or_default()
+    }
+}
+
+fn convert_details(details: brigade_kitchen::menu::Details) -> protocol::Params {
+    let text = |note: String| Some(note).filter(|note| !note.is_empty());
+    protocol::Params {
+        size: details.item.size,
+        options: details.item.options,
+        note: text(details.item.note),
+        order_note: text(details.order_note),
+        recipe_params: details.recipe_params,
+        ..protocol::Params::default()
     }
 }
 

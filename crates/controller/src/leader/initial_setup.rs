@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tracing::warn;
 
-use brigade_kitchen::{ClusterId, Command, Kitchen, Reply, Rules, Settings};
+use brigade_kitchen::{ClusterId, Command, Kitchen, Recipe, Reply, Rules, Settings};
 
 use super::rules;
 use super::tenure::Shared;
@@ -18,21 +18,29 @@ use super::tenure::Shared;
 /// need a newer version.
 const RULES_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The part of the initial setup that waits for a newer rules version.
+#[derive(Default)]
+pub struct Deferred {
+    settings: Option<Settings>,
+    recipes: Vec<Recipe>,
+}
+
 /// Applies the configured settings and menu to a new kitchen. If an earlier leader crashed before the menu was
-/// complete, adds the missing recipes. Returns the settings if some of them can't take effect yet, because a replica is
+/// complete, adds the missing recipes. Returns the part that can't take effect yet, because a replica is
 /// missing or is running an older release.
-pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<Settings> {
+pub(super) async fn set_up_kitchen(shared: &Shared) -> Deferred {
     let (is_new, is_bare, missing) = shared.node.with_kitchen(|k| {
         let is_new = k.meta().ended.iter().sum::<u64>() == 0 && k.orders().next().is_none();
-        let missing: Vec<_> = shared.options.menu.iter().filter(|r| k.recipe(&r.id).is_none()).cloned().collect();
-        (is_new, k.recipes().next().is_none(), missing)
+        let missing: Vec<_> = shared.options.menu.iter().filter(|r| is_missing(k, r)).cloned().collect();
+        (is_new, k.known_recipes().next().is_none(), missing)
     });
     if !is_new {
-        return None;
+        return Deferred::default();
     }
     let wanted = &shared.options.settings;
-    if is_bare && wanted.since() > shared.node.with_kitchen(Kitchen::rules) {
-        let _ = timeout(RULES_TIMEOUT, rules::raise_version_to(shared, wanted.since())).await;
+    let needed = missing.iter().map(Recipe::since).fold(wanted.since(), Rules::max);
+    if is_bare && needed > shared.node.with_kitchen(Kitchen::rules) {
+        let _ = timeout(RULES_TIMEOUT, rules::raise_version_to(shared, needed)).await;
     }
     let settings = wanted.under(shared.node.with_kitchen(Kitchen::rules));
     let deferred = (settings != *wanted).then(|| wanted.clone());
@@ -42,19 +50,29 @@ pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<Settings> {
             wanted.since()
         );
     }
+    let rules = shared.node.with_kitchen(Kitchen::rules);
+    let (missing, later): (Vec<_>, Vec<_>) = missing.into_iter().partition(|recipe| recipe.since() <= rules);
+    if !later.is_empty() {
+        warn!("Some configured recipes need rules version {needed}. They are added as soon as all replicas support it");
+    }
     let settings = is_bare.then_some(Command::Configure { settings });
     let recipes = missing.into_iter().map(|recipe| Command::PutRecipe { recipe });
     for command in settings.into_iter().chain(recipes) {
         if !propose_setup(shared, command).await {
-            return None;
+            return Deferred::default();
         }
     }
-    deferred
+    Deferred { settings: deferred, recipes: later }
+}
+
+/// A recipe that an operator has removed is not missing.
+fn is_missing(kitchen: &Kitchen, recipe: &Recipe) -> bool {
+    kitchen.known_recipes().all(|known| known.id != recipe.id)
 }
 
 /// Applies the cluster ID, the maximum baking time, and any settings that were waiting for the rules version now in use. Called when a
 /// tenure begins and each time the rules version is raised.
-pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Option<Settings>) {
+pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Deferred) {
     let (rules, present, ceiling) =
         shared.node.with_kitchen(|k| (k.rules(), k.settings().clone(), k.meta().bake_ms_max));
     if rules >= Rules::CLUSTER_ID {
@@ -64,7 +82,12 @@ pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Opti
     if rules >= Rules::SAFE_FOOD && ceiling != Some(bake_ms_max) {
         propose_setup(shared, Command::LimitBakes { bake_ms_max }).await;
     }
-    let Some(settings) = deferred.take_if(|settings| settings.since() <= rules) else { return };
+    for recipe in deferred.recipes.extract_if(.., |recipe| recipe.since() <= rules).collect::<Vec<_>>() {
+        if shared.node.with_kitchen(|kitchen| is_missing(kitchen, &recipe)) {
+            propose_setup(shared, Command::PutRecipe { recipe }).await;
+        }
+    }
+    let Some(settings) = deferred.settings.take_if(|settings| settings.since() <= rules) else { return };
     // Don't overwrite changes that an operator has made in the meantime.
     if present == settings.under(Rules::FIRST) {
         propose_setup(shared, Command::Configure { settings }).await;

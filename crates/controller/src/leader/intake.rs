@@ -66,7 +66,10 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     if kitchen.device(device).is_none() {
         return Meaning::Nothing;
     }
-    let report = state.to_report().report;
+    let mut report = state.to_report().report;
+    if kitchen.rules() < Rules::MENU {
+        report.hoppers.clear();
+    }
     let recorded = memory.reports.get(device);
     let older = recorded.is_some_and(|r| r.boot == report.boot && r.rev > report.rev);
     let same = recorded.is_some_and(|r| kitchen::Report { rev: r.rev, ..report.clone() } == *r);

@@ -93,7 +93,7 @@ fn fell_silent_at_same_time(kitchen: &Kitchen, memory: &Memory, hearing: &Monito
 /// Returns the longest `window_ms` on the menu, capped at `BROKERS_SILENT_MS`. Pizzas may survive a shorter outage
 /// without burning.
 fn longest_window_ms(kitchen: &Kitchen) -> Millis {
-    kitchen.recipes().map(|recipe| recipe.window_ms).max().unwrap_or(0).min(BROKERS_SILENT_MS)
+    kitchen.known_recipes().map(|recipe| recipe.window_ms).max().unwrap_or(0).min(BROKERS_SILENT_MS)
 }
 
 fn life_of(device: &Device, memory: &Memory, hearing: &MonitorInput, since: Millis, patience_ms: Millis) -> Life {

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::info;
 
-use brigade_kitchen::{Command, Kitchen, NodeId, Rules, Settings};
+use brigade_kitchen::{Command, Kitchen, NodeId, Rules};
 
 use super::initial_setup;
 use super::tenure::Shared;
@@ -29,8 +29,8 @@ pub fn due(
     known.min().filter(|known| *known > current)
 }
 
-/// Runs for the whole tenure. `deferred` holds any initial settings that are waiting for a newer rules version.
-pub async fn run(shared: Arc<Shared>, mut deferred: Option<Settings>) {
+/// Runs for the whole tenure. `deferred` holds any initial settings and recipes that are waiting for a newer rules version.
+pub async fn run(shared: Arc<Shared>, mut deferred: initial_setup::Deferred) {
     loop {
         initial_setup::apply_deferred_settings(&shared, &mut deferred).await;
         if shared.node.with_kitchen(Kitchen::rules) >= shared.node.options().rules_max {

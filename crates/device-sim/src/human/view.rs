@@ -44,6 +44,10 @@ struct TaskView {
     act: String,
     pizza: String,
     recipe: Option<String>,
+    /// Size and options, as text.
+    extras: String,
+    /// The guest's notes for the pizza and for the order.
+    notes: Vec<String>,
     from: String,
     to: String,
     state: TaskState,
@@ -88,6 +92,8 @@ impl TaskView {
             act: order.act.as_str().to_owned(),
             pizza: order.pizza.to_string(),
             recipe: order.params.recipe.as_ref().map(ToString::to_string),
+            extras: brigade_protocol::item::describe_extras(order.params.size.as_ref(), &order.params.options),
+            notes: order.params.note.iter().chain(&order.params.order_note).cloned().collect(),
             from,
             to,
             state,

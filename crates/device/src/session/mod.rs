@@ -210,6 +210,7 @@ impl Session {
             tasks: self.tasks.lines(self.up_since),
             cmds: self.memory.results(),
             errors,
+            hoppers: self.status.hoppers.clone(),
             telem: self.status.telem.clone(),
         }
     }

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{Millis, OrderId, RecipeId};
+use crate::Item;
+use crate::ids::{Millis, OrderId};
 
 /// The backend's assignment of an order to this kitchen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,8 +57,11 @@ pub struct AssignedOrder {
     pub id: OrderId,
     /// Assignment number.
     pub assignment: u64,
-    /// One recipe per pizza.
-    pub items: Vec<RecipeId>,
+    /// One item per pizza.
+    pub items: Vec<Item>,
+    /// The guest's note for the whole order. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub note: String,
     /// Orders with a higher priority go first.
     pub priority: i8,
     /// Promised completion time, in milliseconds from now.

@@ -90,6 +90,7 @@ impl Kitchen {
         let new = NewOrder {
             id: assigned.id.clone(),
             items: assigned.items.clone(),
+            note: assigned.note.clone(),
             priority: assigned.priority,
             promise_ms: Some(assigned.promise_ms),
         };
@@ -160,10 +161,15 @@ impl Kitchen {
         }
     }
 
-    /// Returns the number of pizzas whose orders have been announced or cleared, but not started.
+    /// Returns the number of pizzas whose orders have been announced or cleared, but not started. Pizzas that lack an
+    /// ingredient do not count, because they would hold up all other backend orders.
     fn announced_ahead(&self) -> usize {
-        let cleared =
-            self.pizzas.queue().iter().filter(|k| self.order_of(k.2).is_some_and(Order::is_returnable)).count();
+        let cleared = self
+            .pizzas
+            .queue()
+            .iter()
+            .filter(|k| self.order_of(k.2).is_some_and(Order::is_returnable) && self.has_ingredients(k.2))
+            .count();
         self.pizzas.announced().len() + cleared
     }
 

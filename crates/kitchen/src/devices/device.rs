@@ -229,6 +229,9 @@ pub struct Device {
     /// On a conveyor: kitchen time from which the next pizza may be loaded. Since rules version 5.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub entry_free_at: Millis,
+    /// Reported levels of the hoppers. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub hoppers: crate::dish::Amounts,
 }
 
 impl Device {
@@ -262,6 +265,7 @@ impl Device {
             starts_up: false,
             uncontrolled: None,
             entry_free_at: 0,
+            hoppers: BTreeMap::new(),
         }
     }
 

@@ -142,6 +142,7 @@ impl Kitchen {
         device.estop = report.estop;
         device.fence = report.fence;
         device.errors.clone_from(&report.errors);
+        device.hoppers.clone_from(&report.hoppers);
         device.life = Life::Live;
         for state in device.lanes.values_mut() {
             state.content = None;

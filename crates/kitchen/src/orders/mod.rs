@@ -14,6 +14,7 @@ mod spoil;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::assignment::Assignment;
+use crate::menu::Demand;
 use crate::schedule::{QueueKey, queue_key};
 use crate::table::{Table, owns_rows};
 use crate::{OrderId, PizzaId};
@@ -59,6 +60,7 @@ pub(crate) struct Pizzas {
     unannounced: Queue,
     announced: BTreeSet<QueueKey>,
     active: BTreeMap<PizzaId, PizzaState>,
+    demand: Demand,
 }
 
 owns_rows!(Pizzas, PizzaId, Pizza);
@@ -74,6 +76,7 @@ impl Pizzas {
     pub(crate) fn remove(&mut self, id: PizzaId) -> Option<Pizza> {
         let pizza = self.rows.remove(&id)?;
         self.forget_waiting(&pizza);
+        self.demand.remove(id);
         self.active.remove(&id);
         Some(pizza)
     }
@@ -86,6 +89,7 @@ impl Pizzas {
     /// Updates the indexes after a change to a pizza or its order. `waiting` is the `Waiting` state of the order.
     fn index(&mut self, id: PizzaId, waiting: Waiting) {
         let Some(pizza) = self.rows.get(&id) else { return };
+        self.demand.update(pizza);
         let (key, state) = (queue_key(pizza), pizza.state);
         let is_waiting = state == PizzaState::Queued && pizza.parked.is_none();
         self.forget_key(key);
@@ -130,6 +134,11 @@ impl Pizzas {
     /// Returns the announced pizzas that are waiting for the backend's acknowledgement.
     pub(crate) fn announced(&self) -> &BTreeSet<QueueKey> {
         &self.announced
+    }
+
+    /// Returns the ingredients that the queued pizzas need.
+    pub(crate) fn demand(&self) -> &Demand {
+        &self.demand
     }
 
     /// Returns the pizzas that have been started but not packed yet, with their states.

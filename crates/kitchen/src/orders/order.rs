@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::Item;
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, Source};
-use crate::ids::{Millis, OrderId, PizzaId, RecipeId};
+use crate::ids::{Millis, OrderId, PizzaId};
 use crate::pizza::{Judgement, PastAttempt, Pizza, PizzaState, Spoiled};
 
 /// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. Once it is in the archive, READY can change to
@@ -116,8 +117,11 @@ pub struct Order {
     /// The backend's assignment. None for a local order.
     #[serde(default)]
     pub assignment: Option<Assignment>,
-    /// One recipe for each pizza.
-    pub items: Vec<RecipeId>,
+    /// One item for each pizza.
+    pub items: Vec<Item>,
+    /// The guest's note for the whole order. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub note: String,
     /// Orders with a higher priority go first.
     pub priority: i8,
     /// Promised time requested by the client. Used to detect retries.
@@ -146,6 +150,7 @@ impl Order {
     pub fn is_same(&self, new: &NewOrder) -> bool {
         self.assignment.is_none()
             && self.items == new.items
+            && self.note == new.note
             && self.priority == new.priority
             && self.promise_ms == new.promise_ms
     }

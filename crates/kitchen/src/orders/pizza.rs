@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::Item;
+use crate::dish::{Allergens, Amounts};
 use crate::ids::{DeviceId, Lane, Millis, OrderId, PizzaId, RecipeId};
 use crate::report::Job;
 use crate::vocabulary::Verdict;
@@ -284,6 +286,15 @@ pub struct Pizza {
     pub id: PizzaId,
     pub order: OrderId,
     pub recipe: RecipeId,
+    /// The ordered item, if it has a size, options or a note. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub custom: Option<Box<Item>>,
+    /// Allergens of the recipe and the options. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub allergens: Allergens,
+    /// Ingredients, including those of the options. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub uses: Amounts,
     /// Recipe version in effect when the pizza was started, or 0 if it has not been started.
     #[serde(default)]
     pub recipe_version: u32,
@@ -332,11 +343,14 @@ pub struct Pizza {
 
 impl Pizza {
     /// Creates a queued pizza.
-    pub fn new(id: PizzaId, order: &crate::order::Order, recipe: RecipeId, work_ms: Millis, now: Millis) -> Self {
+    pub fn new(id: PizzaId, order: &crate::order::Order, item: Item, work_ms: Millis, now: Millis) -> Self {
         Self {
             id,
             order: order.id.clone(),
-            recipe,
+            recipe: item.recipe.clone(),
+            custom: (!item.is_plain()).then(|| Box::new(item)),
+            allergens: Allergens::new(),
+            uses: Amounts::new(),
             recipe_version: 0,
             state: PizzaState::Queued,
             since: now,
@@ -360,6 +374,11 @@ impl Pizza {
             unmeasured: false,
             history: Vec::new(),
         }
+    }
+
+    /// Returns the item as it was ordered.
+    pub fn item(&self) -> Item {
+        self.custom.as_deref().cloned().unwrap_or_else(|| self.recipe.clone().into())
     }
 
     /// Returns the lane that holds the pizza, if any.

@@ -34,11 +34,11 @@ impl Kitchen {
         let now = self.meta.now;
         let mut order = self.new_order(new, assignment, placed_by);
         let mut pizzas = Vec::with_capacity(new.items.len());
-        for (item, recipe) in new.items.iter().enumerate() {
-            let id = PizzaId { order: order.number, item: item as u16, generation: 0 };
-            let work_ms = self.recipes.get(recipe).map_or(0, crate::Recipe::work_ms);
+        for (n, item) in new.items.iter().enumerate() {
+            let id = PizzaId { order: order.number, item: n as u16, generation: 0 };
+            let work_ms = self.recipes.get(&item.recipe).map_or(0, crate::Recipe::work_ms);
             order.pizzas.push(id);
-            pizzas.push(Pizza::new(id, &order, recipe.clone(), work_ms, now));
+            pizzas.push(Pizza::new(id, &order, item.clone(), work_ms, now));
         }
         let count = pizzas.len() as u32;
         self.event(Event::OrderAccepted { order: order.id.clone(), pizzas: count, source: order.source });
@@ -59,6 +59,7 @@ impl Kitchen {
             placed_by,
             assignment,
             items: new.items.clone(),
+            note: new.note.clone(),
             priority: new.priority,
             promise_ms: new.promise_ms,
             status: OrderStatus::Accepted,
@@ -84,10 +85,8 @@ impl Kitchen {
         if new.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
             return Err(Refusal::Invalid { what: format!("promise_ms must not exceed one day: {PROMISE_MS_MAX}") });
         }
-        if let Some(recipe) = new.items.iter().find(|r| !self.recipes.contains(r)) {
-            return Err(Refusal::UnknownRecipe { recipe: recipe.clone() });
-        }
-        new.items.iter().filter_map(|item| self.recipes.get(item)).try_for_each(|recipe| self.check_bake(recipe))?;
+        crate::item::check_note(&new.note).map_err(|what| Refusal::Invalid { what })?;
+        self.admit_items(&new.items, &[], 0)?;
         if self.meta.draining {
             return Err(Refusal::Draining);
         }
@@ -102,7 +101,7 @@ impl Kitchen {
     /// Refuses an order that would be ready much later than promised. The refusal contains the estimated completion time.
     fn admit_in_time(&self, new: &NewOrder) -> Result<(), Refusal> {
         let promise_ms = new.promise_ms.unwrap_or(self.settings().promise_ms);
-        match self.ready_by_rate(&new.items) {
+        match self.ready_by_rate(&crate::item::list_recipes(&new.items)) {
             Some(ready_in_ms) if ready_in_ms > promise_ms + self.settings().admit_late_ms => {
                 Err(Refusal::TooMuchAhead { ready_in_ms, promise_ms })
             }

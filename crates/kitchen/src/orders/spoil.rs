@@ -11,7 +11,8 @@ use crate::pizza::{Custody, Input, Pizza, PizzaState, Spoiled, advance};
 const PACKED_RECENT: usize = 16;
 
 impl Kitchen {
-    pub(super) fn add_pizza(&mut self, pizza: Pizza) {
+    pub(super) fn add_pizza(&mut self, mut pizza: Pizza) {
+        (pizza.uses, pizza.allergens) = self.find_contents(&pizza);
         self.meta.open_pizzas += 1;
         let waiting = self.waiting_of(&pizza);
         self.pizzas.insert(pizza, waiting);
@@ -19,6 +20,7 @@ impl Kitchen {
 
     /// Removes a pizza from the state.
     pub(super) fn take_pizza(&mut self, id: PizzaId) -> Option<Pizza> {
+        self.consume_ingredients(id);
         let pizza = self.pizzas.remove(id)?;
         if pizza.state != PizzaState::Packed {
             self.meta.open_pizzas -= 1;
@@ -45,6 +47,9 @@ impl Kitchen {
         let Some(next) = advance(before.state, input) else { return false };
         let (from, order) = (before.state, before.order.clone());
         let recipe_version = self.recipes.get(&before.recipe).map_or(0, |recipe| recipe.version);
+        if input == Input::PrepDone {
+            self.consume_ingredients(id);
+        }
         let pizza = self.pizzas.get_mut(&id).expect("it was looked up above");
         pizza.state = next;
         pizza.since = now;
@@ -119,7 +124,7 @@ impl Kitchen {
         let id = old.id.remade();
         let order = self.orders.get_mut(&old.order).expect("an open pizza's order is in the state");
         order.pizzas[usize::from(id.item)] = id;
-        let mut pizza = Pizza::new(id, order, old.recipe.clone(), old.work_ms, self.meta.now);
+        let mut pizza = Pizza::new(id, order, old.item(), old.work_ms, self.meta.now);
         pizza.failed_on = old.failed_on.clone();
         let give_up = id.generation >= self.settings().remakes_max || self.failed_on_two_devices_of_same_kind(&pizza);
         self.add_pizza(pizza);

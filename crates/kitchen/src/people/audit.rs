@@ -172,6 +172,7 @@ fn describe(command: &Command) -> Option<Description> {
         Command::CancelOrder { order, .. } => plain("cancel_order", format!("orders/{order}")),
         Command::CollectOrder { order } => plain("collect_order", format!("orders/{order}")),
         Command::PutRecipe { recipe } => plain("put_recipe", format!("recipes/{}", recipe.id)),
+        Command::ChangeMenu(change) => Some(change.describe()),
         Command::Configure { .. } => plain("put_settings", "kitchen/settings".to_owned()),
         Command::Drain { draining } => {
             plain(if *draining { "drain_kitchen" } else { "undrain_kitchen" }, "kitchen".to_owned())
@@ -248,9 +249,9 @@ fn describe_decision(decision: &Decision) -> String {
 }
 
 /// Summarizes an order as its first few recipes plus a count of the rest.
-fn items(items: &[crate::RecipeId]) -> String {
+fn items(items: &[crate::Item]) -> String {
     const SHOWN_MAX: usize = 8;
-    let shown: Vec<&str> = items.iter().take(SHOWN_MAX).map(crate::RecipeId::as_str).collect();
+    let shown: Vec<&str> = items.iter().take(SHOWN_MAX).map(|item| item.recipe.as_str()).collect();
     match items.len().saturating_sub(SHOWN_MAX) {
         0 => shown.join(", "),
         more => format!("{} and {more} more", shown.join(", ")),

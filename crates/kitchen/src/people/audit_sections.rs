@@ -39,9 +39,8 @@ impl Section {
             _ if matches!(record.outcome, AuditOutcome::Refused | AuditOutcome::Unchanged) => Self::NoEffect,
             _ if record.object.starts_with("orders/") => Self::Orders,
             "transfer_leadership" => Self::Transfers,
-            "add_token" | "revoke_token" | "put_recipe" | "put_settings" | "join_cluster" | "leave_cluster" => {
-                Self::Administration
-            }
+            "add_token" | "revoke_token" | "put_recipe" | "remove_recipe" | "put_settings" | "join_cluster"
+            | "leave_cluster" => Self::Administration,
             _ => Self::Operation,
         }
     }

@@ -64,6 +64,8 @@ pub enum Question {
     RemoveFromOven { pizza: PizzaId, place: Place },
     /// A pizza has left a conveyor oven although no robot took it. Since rules version 5.
     PizzaFell { device: DeviceId },
+    /// An ingredient is running out. Since rules version 6.
+    Refill(crate::menu::Refill),
 }
 
 impl Question {
@@ -132,6 +134,7 @@ impl Question {
                 };
                 format!("{said}. The slot is blocked. Check and empty it, then decide: lane_clear")
             }
+            Self::Refill(refill) => refill.describe(),
             Self::PizzaFell { device } => {
                 format!(
                     "Pizzas may have fallen off conveyor {device}. Throw them away and clean up, then decide: resolved"

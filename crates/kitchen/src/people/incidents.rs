@@ -85,6 +85,7 @@ impl Kitchen {
             | Question::RemoveFromCounter { .. }
             | Question::SlotDisputed { .. }
             | Question::PizzaFell { .. }
+            | Question::Refill(_)
             | Question::RemoveFromOven { .. } => false,
         };
         let open: Vec<u64> = self.incidents.open().filter(|i| about(&i.question)).map(|i| i.id).collect();
@@ -159,6 +160,7 @@ impl Kitchen {
                 | Question::DevicesUncontrolled { .. }
                 | Question::AnotherCluster { .. }
                 | Question::PizzaFell { .. }
+                | Question::Refill(_)
                 | Question::RemoveFromCounter { .. },
                 Decision::Resolved,
             ) => {}

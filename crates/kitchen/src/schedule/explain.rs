@@ -119,6 +119,11 @@ impl Kitchen {
 
     fn idle_before(&self, id: &DeviceId) -> Explanation {
         let waiting = self.prep_candidates();
+        let lacks = |pizza: &Pizza| !self.can_supply(pizza, id);
+        let first = self.pizzas.queue().first().and_then(|key| self.pizzas.get(&key.2));
+        if first.is_some_and(lacks) && waiting.iter().copied().all(lacks) {
+            return why("no-ingredient", "it lacks an ingredient for the queued pizzas".to_owned(), None);
+        }
         if waiting.is_empty() {
             if self.has_conveyor() && self.pizzas.queue().first().is_some_and(|key| !self.has_oven_for(key.2)) {
                 return why("no-oven", "no available oven can bake the queued pizzas".to_owned(), None);
@@ -201,6 +206,9 @@ impl Kitchen {
             PizzaState::Queued => {
                 if let Some(why) = self.why_not_begun(pizza) {
                     return why;
+                }
+                if !self.has_ingredients(id) {
+                    return why("no-ingredient", format!("{id} is waiting for an ingredient to be refilled"), None);
                 }
                 if self.has_conveyor() && !self.has_oven_for(id) {
                     return why(

@@ -194,7 +194,7 @@ impl Kitchen {
         let waiting = self.pizzas.values().filter(|p| p.state == PizzaState::Queued).take(MIX_MAX);
         let mut mix: Mix = waiting.filter_map(|p| self.recipes.get(&p.recipe)).collect();
         if mix.pizzas == 0 {
-            mix = self.recipes.values().collect();
+            mix = self.recipes().collect();
         }
         steady_rate(&mix, self.line())
     }

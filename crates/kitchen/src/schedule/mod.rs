@@ -81,6 +81,8 @@ impl Kitchen {
             self.test_returned_devices();
             // Robots that are still idle wait for the next bake to end.
             self.schedule_timed_unloads();
+            self.expire_marks();
+            self.review_stock();
         }
         self.refresh_status();
     }

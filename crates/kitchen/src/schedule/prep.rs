@@ -94,8 +94,11 @@ impl Kitchen {
 
     /// Returns the pizzas that can be started next: the most urgent one, and those that are allowed to overtake it.
     pub(super) fn prep_candidates(&self) -> Vec<&Pizza> {
-        let may_begin =
-            self.pizzas.queue().iter().filter(|(_, _, id)| self.lease_allows(*id) && self.has_oven_for(*id));
+        let may_begin = self
+            .pizzas
+            .queue()
+            .iter()
+            .filter(|(_, _, id)| self.lease_allows(*id) && self.has_oven_for(*id) && self.has_ingredients(*id));
         let waiting: Vec<&Pizza> = may_begin.take(LOOK_AHEAD).filter_map(|(_, _, id)| self.pizzas.get(id)).collect();
         let Some(first) = waiting.first().copied() else { return waiting };
         let latest = first.promised_at + self.settings().overtake_ms;
@@ -124,7 +127,7 @@ impl Kitchen {
         let mut passages: Vec<(&Recipe, usize, Passage, Millis)> = Vec::new();
         let mut best: Option<(u64, Choice)> = None;
         for pizza in waiting {
-            let robot = robots.iter().position(|r| !pizza.failed_on.contains(&r.device)).unwrap_or(0);
+            let Some(robot) = self.choose_prep_robot(pizza, robots) else { continue };
             let Some(recipe) = self.recipes.get(&pizza.recipe).filter(|r| plan.slots[slot].suits(r)) else { continue };
             // Pizzas with the same recipe on the same robot have the same passage.
             let known = passages.iter().find(|(r, n, ..)| std::ptr::eq(*r, recipe) && *n == robot);
@@ -165,6 +168,10 @@ impl Kitchen {
     fn begin_prep(&mut self, id: PizzaId, robot: Place) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let Some(recipe) = self.recipes.get(&pizza.recipe) else { return };
+        // Another pizza of the same plan may have taken the last portion.
+        if !self.can_supply(pizza, &robot.device) {
+            return self.replan_in(0);
+        }
         let params = Params { ms: recipe.prep_ms, recipe: Some(pizza.recipe.to_string()), ..Params::default() };
         let start = self.start(Job::Prep, vec![robot.clone()], params);
         self.open_attempt(id, start);

@@ -16,7 +16,7 @@ pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 pub const DEAR: &str = "derived indexes follow the rows";
 
 /// All invariants with their names.
-pub const ALL: [(&str, Invariant); 14] = [
+pub const ALL: [(&str, Invariant); 17] = [
     ("a pizza has at most one custodian", one_custodian),
     ("a lane has at most one pizza", one_pizza_per_lane),
     ("a step has at most one unfenced attempt", one_attempt_per_step),
@@ -26,6 +26,9 @@ pub const ALL: [(&str, Invariant); 14] = [
     ("nothing that stayed in its oven too long goes to a guest", no_burnt_pizza_continues),
     ("at most one robot works at each end of a conveyor", one_robot_per_belt_end),
     ("pizzas on a conveyor keep their distance", rides_are_spaced),
+    ("pizzas have the options and allergens of their items", crate::menu::pizzas_match_items),
+    ("reserved ingredients are those of the queued pizzas", crate::menu::demand_matches_pizzas),
+    ("a shortage has been reported to a person", crate::menu::shortages_are_reported),
     ("blocked lanes and open attempts agree", lanes_and_attempts_agree),
     ("the outbox instructs only what is open", outbox_is_live),
     (DEAR, indexes_match_rows),

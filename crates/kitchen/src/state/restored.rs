@@ -36,6 +36,7 @@ impl Kitchen {
         }
         let open = self.pizzas.values().filter(|p| p.state != PizzaState::Packed).count();
         self.meta.open_pizzas = open as u32;
+        self.review_stock();
         // Round-trip the state through its rows to rebuild all derived data.
         Self::from_rows(self.rows())
     }
@@ -46,6 +47,7 @@ impl Kitchen {
         self.attempts.clear();
         self.outbox.clear();
         self.incidents.clear();
+        self.refills.clear();
         self.devices.forget_work();
     }
 
@@ -60,7 +62,8 @@ impl Kitchen {
                 self.pizzas.insert(Pizza { id, ..previous }, Waiting::ToBegin);
                 continue;
             }
-            let new = Pizza::new(id, &order, previous.recipe.clone(), previous.work_ms, self.meta.now);
+            let mut new = Pizza::new(id, &order, previous.item(), previous.work_ms, self.meta.now);
+            (new.uses, new.allergens) = self.find_contents(&new);
             self.pizzas.insert(new, Waiting::ToBegin);
             if previous.state != PizzaState::Queued {
                 self.meta.discarded += 1;

@@ -75,6 +75,9 @@ enum RowKey {
     Meta,
     Settings,
     Recipe,
+    Mark,
+    Stock,
+    Refill,
     Order,
     Pizza,
     Attempt,
@@ -89,10 +92,13 @@ enum RowKey {
 }
 
 impl RowKey {
-    const ALL: [Self; 14] = [
+    const ALL: [Self; 17] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
+        Self::Mark,
+        Self::Stock,
+        Self::Refill,
         Self::Order,
         Self::Pizza,
         Self::Attempt,
@@ -111,6 +117,9 @@ impl RowKey {
             Self::Meta => b'm',
             Self::Settings => b's',
             Self::Recipe => b'r',
+            Self::Mark => b'u',
+            Self::Stock => b'g',
+            Self::Refill => b'n',
             Self::Order => b'o',
             Self::Pizza => b'p',
             Self::Attempt => b'a',
@@ -176,6 +185,9 @@ macro_rules! each_table {
     ($do:ident) => {
         $do!(Settings, settings);
         $do!(Recipe, recipes);
+        $do!(Mark, marks);
+        $do!(Stock, stock);
+        $do!(Refill, refills);
         $do!(Order, orders);
         $do!(Pizza, pizzas);
         $do!(Attempt, attempts);

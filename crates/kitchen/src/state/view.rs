@@ -59,12 +59,17 @@ impl Kitchen {
 
     /// Returns the menu.
     pub fn recipes(&self) -> impl DoubleEndedIterator<Item = &Recipe> {
-        self.recipes.values()
+        self.recipes.values().filter(|recipe| !recipe.is_removed)
     }
 
     /// Returns a recipe from the menu.
     pub fn recipe(&self, id: &RecipeId) -> Option<&Recipe> {
-        self.recipes.get(id)
+        self.recipes.get(id).filter(|recipe| !recipe.is_removed)
+    }
+
+    /// Returns all recipes, including removed ones.
+    pub fn known_recipes(&self) -> impl Iterator<Item = &Recipe> {
+        self.recipes.values()
     }
 
     /// Returns the incidents, open and recently closed, oldest first.

@@ -42,7 +42,7 @@ impl Kitchen {
             attempt: id,
             action: start.job.action(),
             lane: start.touches[0].lane,
-            params: start.params.clone(),
+            params: Params { details: self.find_details(pizza, start.job.action()), ..start.params.clone() },
             start_within_ms: start.start_within_ms,
             max_ms: max_ms.unwrap_or(0),
             after: start.after,

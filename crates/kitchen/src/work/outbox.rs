@@ -98,4 +98,7 @@ pub struct Params {
     /// Inspect: the step to judge (prep, bake, finish).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<String>,
+    /// Prep, bake, finish, inspect: options, notes and the parameters of the recipe. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub details: Option<Box<crate::menu::Details>>,
 }

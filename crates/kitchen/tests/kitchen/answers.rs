@@ -51,6 +51,7 @@ impl Line {
             | Question::ObeysAnotherController { .. }
             | Question::DevicesUncontrolled { .. }
             | Question::PizzaFell { .. }
+            | Question::Refill(_)
             | Question::AnotherCluster { .. } => Decision::Resolved,
         }
     }

@@ -49,6 +49,12 @@ pub fn quick(id: &str, gate: Gate) -> Recipe {
         finish_ms: 3_000,
         oven_program: "hot".to_owned(),
         gates: Gates { prep: gate, bake: gate, finish: gate },
+        allergens: Default::default(),
+        uses: Default::default(),
+        sizes: Default::default(),
+        options: Default::default(),
+        params: Default::default(),
+        is_removed: false,
     }
 }
 
@@ -222,7 +228,14 @@ impl Line {
     pub fn assign(&mut self, id: &str, items: &[&str], assignment: u64) -> Reply {
         let items = items.iter().map(|r| r.parse().expect("a valid ID")).collect();
         let id: OrderId = id.parse().expect("a valid ID");
-        let assigned = AssignedOrder { id: id.clone(), assignment, items, priority: 0, promise_ms: 1_800_000 };
+        let assigned = AssignedOrder {
+            id: id.clone(),
+            assignment,
+            items,
+            note: String::new(),
+            priority: 0,
+            promise_ms: 1_800_000,
+        };
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, ..BackendAnswer::default() }));
         let reply = self.tenure(Command::TakeAssignment(assigned));
@@ -296,7 +309,8 @@ impl Line {
     /// Places a local order for these recipes.
     pub fn order(&mut self, id: &str, items: &[&str]) -> Reply {
         let items = items.iter().map(|r| r.parse().expect("a valid ID")).collect();
-        let new = NewOrder { id: id.parse().expect("a valid ID"), items, priority: 0, promise_ms: None };
+        let new =
+            NewOrder { id: id.parse().expect("a valid ID"), items, note: String::new(), priority: 0, promise_ms: None };
         let order = new.id.clone();
         let reply = self.request(Command::PlaceOrder(new));
         if matches!(reply, Reply::Placed { created: true, .. }) {

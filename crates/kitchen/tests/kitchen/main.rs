@@ -17,6 +17,7 @@ mod golden;
 mod holds;
 mod late_reports;
 mod line;
+mod menu;
 mod model;
 mod orders;
 mod persons;

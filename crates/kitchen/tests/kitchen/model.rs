@@ -71,6 +71,7 @@ pub struct ModelDevice {
     pub mode: Mode,
     pub estop: bool,
     pub held: bool,
+    pub hoppers: brigade_kitchen::dish::Amounts,
     /// Temperature that an oven reports at the end of a bake, in tenths of a degree Celsius.
     pub temp_dc: Option<i32>,
     /// Start and end times that an oven reports for finished bakes.
@@ -115,6 +116,7 @@ impl ModelDevice {
             mode: Mode::Automatic,
             estop: false,
             held: false,
+            hoppers: BTreeMap::new(),
             temp_dc: None,
             ages: None,
             measures_times: false,
@@ -461,6 +463,7 @@ impl ModelDevice {
             results: self.results.clone(),
             errors: Vec::new(),
             overdue: Vec::new(),
+            hoppers: self.hoppers.clone(),
         };
         if self.last.as_ref() != Some(&report) {
             self.rev += 1;

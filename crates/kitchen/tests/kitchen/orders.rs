@@ -143,7 +143,7 @@ fn orders_start_by_priority_and_then_by_promised_time() {
     for (id, priority, promise_ms) in [("late", 0, 900_000), ("soon", 0, 100_000), ("vip", 5, 900_000)] {
         let items = vec!["plain".parse().expect("a valid ID")];
         let id = id.parse().expect("a valid ID");
-        let new = NewOrder { id, items, priority, promise_ms: Some(promise_ms) };
+        let new = NewOrder { id, items, note: String::new(), priority, promise_ms: Some(promise_ms) };
         line.request(Command::PlaceOrder(new));
     }
     line.pass(200_000);

@@ -16,7 +16,13 @@ fn reason_of(line: &Line, device: &str) -> &'static str {
 
 fn place(line: &mut Line, id: &str, items: &[&str], promise_ms: u64) -> Reply {
     let id = id.parse().expect("a valid ID");
-    let new = NewOrder { id, items: ids(items), priority: 0, promise_ms: Some(promise_ms) };
+    let new = NewOrder {
+        id,
+        items: ids(items).into_iter().map(Into::into).collect(),
+        note: String::new(),
+        priority: 0,
+        promise_ms: Some(promise_ms),
+    };
     line.request(Command::PlaceOrder(new))
 }
 

@@ -17,7 +17,13 @@ fn id(name: &str) -> OrderId {
 
 fn place(name: &str) -> Command {
     let item = "margherita".parse().unwrap();
-    Command::PlaceOrder(NewOrder { id: id(name), items: vec![item], priority: 0, promise_ms: None })
+    Command::PlaceOrder(NewOrder {
+        id: id(name),
+        items: vec![item],
+        note: String::new(),
+        priority: 0,
+        promise_ms: None,
+    })
 }
 
 async fn propose(cluster: &Cluster, command: Command) -> u64 {

@@ -112,7 +112,8 @@ impl Backend {
             own.clone().filter(|(id, row)| !held(id, row.standing.assignment)).map(|(order, row)| Assignment {
                 order: order.clone(),
                 assignment: row.standing.assignment,
-                items: row.items.clone(),
+                items: row.items.iter().map(|id| id.as_str().parse().expect("a valid ID")).collect(),
+                note: String::new(),
                 priority: 0,
                 promise_ms: 1_800_000,
             });
@@ -152,7 +153,8 @@ impl Backend {
         let candidate =
             |id, state, report| Candidate { id, state, report, unreported_pizzas: 0, recent_pizzas: 0, travel_ms: 0 };
         let candidates = [candidate(&own, state, &self.report), candidate(&other, KitchenState::Normal, &steady)];
-        let wanted = Wanted { items, promise_ms: 1_800_000, late_ms_max: None, returned_by };
+        let items = &items.iter().map(|id| id.as_str().parse().expect("a valid ID")).collect::<Vec<_>>();
+        let wanted = Wanted { items, note: "", due_wall: None, promise_ms: 1_800_000, late_ms_max: None, returned_by };
         choose_kitchen(&wanted, &candidates).ok().map(|choice| choice.kitchen)
     }
 }

@@ -172,11 +172,12 @@ impl Simulation {
         }
         let now = self.now;
         self.world.record().set_time(now);
+        let hoppers = self.read_hoppers(device);
         let it = &mut self.devices[device];
         let shown = it.clock.at(now);
         let Some((machine, session)) = &mut it.running else { return };
         let happenings = machine.poll(now);
-        let status = machine.status(now);
+        let status = brigade_device::Status { hoppers, ..machine.status(now) };
         it.occupied = status.holds.iter().map(|h| h.lane).collect();
         let mut outputs = session.observe(shown, status, happenings);
         outputs.extend(session.tick(shown));

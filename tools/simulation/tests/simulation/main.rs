@@ -18,6 +18,7 @@ mod fleet;
 mod golden;
 mod hazards;
 mod many;
+mod menu;
 mod node;
 mod outages;
 mod people;
@@ -33,7 +34,7 @@ mod voice;
 use many::{Plan, run_many};
 
 /// Events that must occur at least once in a few hundred seeds. Otherwise, the test has not exercised the faults that it claims to cover.
-const MUST_BE_SEEN: [&str; 61] = [
+const MUST_BE_SEEN: [&str; 65] = [
     "leaders killed",
     "followers killed",
     "all controllers killed",
@@ -84,6 +85,10 @@ const MUST_BE_SEEN: [&str; 61] = [
     "devices with a duplicate ID connected",
     "duplicate device IDs resolved",
     "recipes changed",
+    "menu changes",
+    "orders with options",
+    "orders for a dish that is sold out",
+    "requests to refill answered",
     "rules version raised",
     "pizzas reported as bad",
     "judged FAIL",

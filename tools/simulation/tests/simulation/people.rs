@@ -38,7 +38,8 @@ impl Simulation {
         }
         let id: OrderId = format!("o{}", self.orders.len()).parse().expect("a valid ID");
         let priority = if self.chance.happens(1_000) { 5 } else { 0 };
-        let new = NewOrder { id, items, priority, promise_ms: None };
+        let items = items.into_iter().map(Into::into).collect();
+        let new = NewOrder { id, items, note: String::new(), priority, promise_ms: None };
         self.orders.push(Placed { new, acknowledged: false });
         self.place(self.orders.len() - 1);
     }
@@ -149,6 +150,10 @@ impl Simulation {
                 self.seen.count(if all_reset { "emergency stops confirmed" } else { "emergency stops not yet reset" });
                 Decision::Resolved
             }
+            Question::Refill(_) => {
+                self.seen.count("requests to refill answered");
+                Decision::Resolved
+            }
             Question::ObeysAnotherController { .. }
             | Question::DevicesUncontrolled { .. }
             | Question::AnotherCluster { .. }
@@ -187,6 +192,7 @@ impl Simulation {
         let at = self.now + self.chance.between(20_000, 120_000);
         self.agenda.at(at, Event::Operator);
         let Some(node) = self.in_charge().filter(|_| self.fault_plan.every_ms > 0) else { return };
+        self.manage_menu(node);
         let device = self.devices[self.chance.below(self.devices.len())].id.clone();
         let actor = "operator".to_owned();
         let all = [
@@ -237,6 +243,7 @@ impl Simulation {
     /// Releases all devices and zones that the operator has held, drained or put into maintenance.
     pub fn release_all(&mut self) {
         let Some(node) = self.in_charge() else { return };
+        self.restock(node);
         let idle = |d: &brigade_kitchen::Device| d.lanes.values().all(|l| l.content != Some(Content::Unknown));
         let kitchen = &self.nodes[node].kitchen;
         let stuck = |d: &&brigade_kitchen::Device| d.held || d.standing != brigade_kitchen::Standing::Adopted;

@@ -65,7 +65,7 @@ pub const OPEN: [Rule; 3] =
     [("GET", "/livez", Who::Anyone), ("GET", "/readyz", Who::Anyone), ("GET", "/openapi.json", Who::Anyone)];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 56] = [
+pub const RULES: [Rule; 64] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -102,6 +102,14 @@ pub const RULES: [Rule; 56] = [
     ("GET", "/v1/recipes", READ_ORDERS),
     ("GET", "/v1/recipes/{id}", READ_ORDERS),
     ("PUT", "/v1/recipes/{id}", ADMIN_ONLY),
+    ("DELETE", "/v1/recipes/{id}", ADMIN_ONLY),
+    ("GET", "/v1/menu", READ_ORDERS),
+    ("POST", "/v1/menu/sold-out", OPERATE),
+    ("POST", "/v1/menu/available", OPERATE),
+    ("GET", "/v1/ingredients", READ_KITCHEN),
+    ("POST", "/v1/ingredients/{id}/count", OPERATE),
+    ("DELETE", "/v1/ingredients/{id}/count", OPERATE),
+    ("POST", "/v1/ingredients/{id}/deliveries", OPERATE),
     ("GET", "/v1/incidents", READ_KITCHEN),
     ("POST", "/v1/incidents/{id}/decision", OPERATE),
     ("GET", "/v1/escalations", READ_KITCHEN),

@@ -140,6 +140,7 @@ impl EventView {
             Event::RecipeChanged { recipe, version } => {
                 Self { count: Some(*version), ..view!("recipe_changed", recipe = recipe) }
             }
+            Event::MenuChanged { article, change } => view!("menu_changed", to = change, text = article),
             Event::TokenAdded { token, name, role, actor } => {
                 view!("token_added", token = token, to = role, text = format!("for {name}, by {actor}"))
             }

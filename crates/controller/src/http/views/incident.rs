@@ -32,6 +32,9 @@ pub struct IncidentView {
     /// ID of the affected device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
+    /// ID of the ingredient to refill.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ingredient: Option<String>,
     /// IDs of the devices that can't be instructed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
@@ -76,6 +79,7 @@ impl IncidentView {
             pizza: None,
             order: None,
             device: None,
+            ingredient: None,
             devices: Vec::new(),
             lane: None,
             raised_at: rfc3339(incident.raised_wall),
@@ -114,6 +118,10 @@ impl IncidentView {
             Question::DevicesUncontrolled { devices, .. } => {
                 self.devices = devices.iter().map(ToString::to_string).collect()
             }
+            Question::Refill(refill) => {
+                self.ingredient = Some(refill.ingredient.to_string());
+                self.device = refill.device.as_ref().map(ToString::to_string);
+            }
             Question::AnotherCluster { .. } => {}
         }
     }
@@ -137,6 +145,7 @@ fn kind(question: &Question) -> (&'static str, &'static [&'static str]) {
         Question::RemoveFromCounter { .. } => ("remove_from_counter", &["resolved"]),
         Question::SlotDisputed { .. } => ("slot_disputed", &["lane_clear"]),
         Question::RemoveFromOven { .. } => ("remove_from_oven", &["lane_clear"]),
+        Question::Refill(_) => ("refill", &["resolved"]),
         Question::PizzaFell { .. } => ("pizza_fell", &["resolved"]),
     }
 }

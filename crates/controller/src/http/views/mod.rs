@@ -13,6 +13,7 @@ pub mod hold;
 pub mod incident;
 pub mod kitchen;
 pub mod log;
+pub mod menu;
 pub mod order;
 pub mod pizza;
 pub mod quote;

@@ -4,7 +4,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_kitchen::order::DiscardedPizza;
-use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderStatus};
+use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus};
 
 use super::pizza::PizzaView;
 use super::time::{rfc3339, until, wall_of};
@@ -29,8 +29,11 @@ pub struct OrderView {
     pub source: String,
     /// Priority of the order. Orders with a higher number are made first.
     pub priority: i8,
-    /// Recipe IDs, one for each pizza.
-    pub items: Vec<String>,
+    /// Items, one for each pizza.
+    pub items: Vec<Item>,
+    /// The guest's note for the whole order. It is untrusted text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
     /// Time when the order was placed (RFC 3339, UTC).
     pub placed_at: String,
     /// Promised completion time (RFC 3339, UTC).
@@ -99,7 +102,8 @@ impl OrderView {
             classic_status: order.status.classic(),
             source: word(&order.source),
             priority: order.priority,
-            items: order.items.iter().map(ToString::to_string).collect(),
+            items: order.items.clone(),
+            note: Some(order.note.clone()).filter(|note| !note.is_empty()),
             placed_at: rfc3339(order.placed_wall),
             promised_at: wall_of(order.promised_at, order.placed_at, order.placed_wall),
             promised_in_ms: None,

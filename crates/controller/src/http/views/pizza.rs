@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::pizza::Judgement;
-use brigade_kitchen::{Custody, Millis, Order, Pizza, Place};
+use brigade_kitchen::{Custody, Item, Millis, Order, Pizza, Place};
 
 use super::time::until;
 use super::word;
@@ -20,6 +20,14 @@ pub struct PizzaView {
     pub order: String,
     /// Recipe ID.
     pub recipe: String,
+    /// Size and options as text, such as `large, olives (left half)`. The order's `items` contain them as data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub extras: Option<String>,
+    /// The guest's note for this pizza. It is untrusted text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
+    /// Declared allergens of the recipe and the options. Empty for a discarded pizza.
+    pub allergens: Vec<String>,
     /// Production state. QUEUED pizzas have not been started, and PACKED ones are done.
     #[schema(value_type = PizzaStateWord)]
     pub state: String,
@@ -94,6 +102,9 @@ impl PizzaView {
             id: pizza.id.to_string(),
             order: pizza.order.to_string(),
             recipe: pizza.recipe.to_string(),
+            extras: describe_extras(pizza.custom.as_deref()),
+            note: find_note(pizza.custom.as_deref()),
+            allergens: pizza.allergens.iter().map(ToString::to_string).collect(),
             state: word(&pizza.state),
             since_ms: until(now, pizza.since),
             custody,
@@ -114,11 +125,14 @@ impl PizzaView {
 
     /// Builds the view of a discarded pizza.
     pub fn discarded(discarded: &DiscardedPizza, order: &Order, now: Millis) -> Self {
-        let recipe = order.items.get(usize::from(discarded.pizza.item));
+        let item = order.items.get(usize::from(discarded.pizza.item));
         Self {
             id: discarded.pizza.to_string(),
             order: order.id.to_string(),
-            recipe: recipe.map_or(String::new(), ToString::to_string),
+            recipe: item.map_or(String::new(), |item| item.recipe.to_string()),
+            extras: describe_extras(item),
+            note: find_note(item),
+            allergens: Vec::new(),
             state: "DISCARDED".to_owned(),
             since_ms: until(now, discarded.at),
             custody: "nobody",
@@ -151,4 +165,12 @@ fn custody(custody: &Custody) -> (&'static str, Option<String>, Option<String>) 
 
 fn judgements(all: &[Judgement]) -> Vec<JudgementView> {
     all.iter().map(|j| JudgementView { job: j.job.as_str(), verdict: j.verdict.as_ref().map(word) }).collect()
+}
+
+fn describe_extras(item: Option<&Item>) -> Option<String> {
+    item.map(Item::describe_extras).filter(|text| !text.is_empty())
+}
+
+fn find_note(item: Option<&Item>) -> Option<String> {
+    item.map(|item| item.note.clone()).filter(|text| !text.is_empty())
 }

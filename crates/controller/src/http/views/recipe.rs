@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
+use brigade_kitchen::dish::{Allergens, Amounts, FreeParams, RecipeOption, RecipeSize};
+use brigade_kitchen::ids::{AllergenId, IngredientId, OptionId};
 use brigade_kitchen::recipe::{Gates, NMinusOne, Settings};
 use brigade_kitchen::{DeviceId, Gate, Millis, Recipe, RecipeId};
 use brigade_protocol::Id;
@@ -56,6 +58,24 @@ pub struct RecipeBody {
     /// Steps after which a camera inspects the pizza. Default: none.
     #[serde(default)]
     pub gates: GatesBody,
+    /// Allergen tags of the pizza without options, such as `gluten`.
+    #[serde(default)]
+    #[schema(value_type = Vec<AllergenId>, max_items = 48)]
+    pub allergens: Allergens,
+    /// Amount of each ingredient for one pizza, from 1 to 1,000,000,000. Choose one unit for each ingredient, such as grams.
+    #[serde(default)]
+    #[schema(value_type = BTreeMap<IngredientId, u64>)]
+    pub uses: Amounts,
+    /// At most 48 sizes by ID. All sizes have the recipe's times.
+    #[serde(default)]
+    pub sizes: BTreeMap<OptionId, RecipeSize>,
+    /// At most 48 options by ID. List only options that all of the kitchen's robots can make.
+    #[serde(default)]
+    pub options: BTreeMap<OptionId, RecipeOption>,
+    /// Any JSON object of at most 1,024 bytes and 8 levels. Devices receive it as `recipe_params`.
+    #[serde(default)]
+    #[schema(value_type = Object)]
+    pub params: FreeParams,
 }
 
 /// Camera inspections, for each step.
@@ -126,6 +146,11 @@ impl RecipeBody {
             stale_ms: recipe.stale_ms,
             finish_ms: recipe.finish_ms,
             oven_program: recipe.oven_program.clone(),
+            allergens: recipe.allergens.clone(),
+            uses: recipe.uses.clone(),
+            sizes: recipe.sizes.clone(),
+            options: recipe.options.clone(),
+            params: recipe.params.clone(),
             gates: GatesBody { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }
@@ -144,6 +169,12 @@ impl RecipeBody {
             stale_ms: self.stale_ms,
             finish_ms: self.finish_ms,
             oven_program: self.oven_program,
+            allergens: self.allergens,
+            uses: self.uses,
+            sizes: self.sizes,
+            options: self.options,
+            params: self.params,
+            is_removed: false,
             gates: Gates { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }

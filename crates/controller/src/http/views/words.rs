@@ -80,7 +80,7 @@ words! {
     /// Limiting factor of the kitchen's production.
     BottleneckWord: "prep" "ovens" "finish" "the longest pizza";
     /// Kind of incident.
-    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell";
+    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell" "refill";
     /// Capacity reserved in case a robot fails: none (off), enough to take all pizzas out of the ovens (shelf), or also enough to pack them (strict).
     NMinusOneWord: "off" "shelf" "strict";
     /// Role of a replica in the Raft cluster.
@@ -88,7 +88,7 @@ words! {
     /// Why a replica can't be in charge: a witness never can, and a replica in maintenance can't until maintenance ends.
     SidelineWord: "witness" "maintenance";
     /// Kind of event.
-    EventWord: "in_charge" "rules_raised" "order_accepted" "order_changed" "pizza_changed" "pizza_discarded" "attempt_opened" "attempt_started" "attempt_unknown" "attempt_ended" "unverified" "device_announced" "device_changed" "device_failed" "escalated" "incident_raised" "incident_closed" "kitchen_changed" "recipe_changed" "token_added" "token_revoked";
+    EventWord: "in_charge" "rules_raised" "order_accepted" "order_changed" "pizza_changed" "pizza_discarded" "attempt_opened" "attempt_started" "attempt_unknown" "attempt_ended" "unverified" "device_announced" "device_changed" "device_failed" "escalated" "incident_raised" "incident_closed" "kitchen_changed" "recipe_changed" "menu_changed" "token_added" "token_revoked";
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use brigade_kitchen::assignment::ConfigurationVersion;
 use brigade_kitchen::feed::News;
 use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{
-    AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Recipe, RecipeId, Reply,
+    AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, MenuChange, Millis, OrderId, Recipe, Reply,
     Settings,
 };
 use brigade_protocol::Id;
@@ -150,9 +150,15 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let assigned = answer.assignments.iter().filter(|a| is_new(&a.order, a.assignment));
     let orders: Vec<AssignedOrder> = assigned
         .filter_map(|a| {
-            let items: Option<Vec<RecipeId>> = a.items.iter().map(|item| item.to_string().try_into().ok()).collect();
-            let (id, items) = (order_id(&a.order)?, items?);
-            Some(AssignedOrder { id, assignment: a.assignment, items, priority: a.priority, promise_ms: a.promise_ms })
+            let (id, items, note) = (order_id(&a.order)?, a.items.clone(), a.note.clone());
+            Some(AssignedOrder {
+                id,
+                assignment: a.assignment,
+                items,
+                note,
+                priority: a.priority,
+                promise_ms: a.promise_ms,
+            })
         })
         .collect();
     let configuration = answer.configuration.as_ref();
@@ -206,13 +212,28 @@ fn commands(kitchen: &Kitchen, configuration: &Configuration) -> Vec<(String, Re
     let mut commands: Vec<_> = configuration
         .recipes
         .iter()
-        .map(|(name, body)| (format!("recipe {name}"), recipe(name, body).map(|recipe| Command::PutRecipe { recipe })))
+        .filter_map(|(name, body)| Some((format!("recipe {name}"), change_recipe(kitchen, name, body).transpose()?)))
         .collect();
     if !configuration.settings.is_empty() {
         let settings = settings(kitchen.settings(), configuration);
         commands.push(("settings".to_owned(), settings.map(|settings| Command::Configure { settings })));
     }
     commands
+}
+
+/// Null removes a recipe. Returns None if the menu does not contain that recipe anyway.
+fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Result<Option<Command>, String> {
+    let command = if body.is_null() {
+        let Some(known) = kitchen.recipes().find(|recipe| recipe.id.as_str() == name.as_str()) else { return Ok(None) };
+        Command::ChangeMenu(MenuChange::RemoveRecipe { recipe: known.id.clone() })
+    } else {
+        Command::PutRecipe { recipe: recipe(name, body)? }
+    };
+    // Proposing it would fail the whole exchange, and so stop all orders until the upgrade is complete.
+    if command.since() > kitchen.rules() {
+        return Err(format!("it needs rules version {}: upgrade all replicas, then send it again", command.since()));
+    }
+    Ok(Some(command))
 }
 
 fn recipe(name: &Id, body: &serde_json::Value) -> Result<Recipe, String> {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::leader::tenure::Shared;
 use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::status::Capacity;
-use brigade_kitchen::{Kitchen, OrderId, OrderStatus};
+use brigade_kitchen::{Kitchen, OrderId, OrderStatus, Rules};
 use brigade_protocol::exchange::{
     EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Held, News, Outcome, Progress, QuoteMs, Report, UpOf,
 };
@@ -106,6 +106,7 @@ pub fn report(kitchen: &Kitchen) -> Report {
         rate_milli_per_hour: Some(kitchen.present_rate(meta.now)),
         bottleneck: limit.map(|l| l.bottleneck.as_str().to_owned()),
         quotes: quotes(kitchen),
+        menu: if kitchen.rules() >= Rules::MENU { crate::offers::list_offers(kitchen) } else { BTreeMap::new() },
         open_incidents: kitchen.incidents().filter(|i| i.answer.is_none()).count() as u64,
         feed_waiting: kitchen.feed().count() as u64,
         statistics: statistics(kitchen),

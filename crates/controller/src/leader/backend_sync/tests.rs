@@ -39,7 +39,14 @@ impl Scene {
 
 fn assignment(order: &str, number: u64) -> Assignment {
     let items = vec!["margherita".parse().unwrap()];
-    Assignment { order: order.parse().unwrap(), assignment: number, items, priority: 0, promise_ms: 60_000 }
+    Assignment {
+        order: order.parse().unwrap(),
+        assignment: number,
+        items,
+        note: String::new(),
+        priority: 0,
+        promise_ms: 60_000,
+    }
 }
 
 fn answer(assignments: Vec<Assignment>) -> ExchangeAnswer {

@@ -83,7 +83,7 @@ impl Trace {
 
     fn order(&self, archived: &ArchivedOrder) -> Span {
         let order = &archived.order;
-        let items: Vec<&str> = order.items.iter().map(|item| item.as_str()).collect();
+        let items: Vec<&str> = order.items.iter().map(|item| item.recipe.as_str()).collect();
         let mut attributes = vec![
             ("brigade.order.id", order.id.to_string()),
             ("brigade.order.status", order.status.as_str().to_owned()),

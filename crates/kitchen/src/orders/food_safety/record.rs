@@ -81,7 +81,7 @@ pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<Recorde
     let discarded = order.discarded.iter().filter(|d| d.state != PizzaState::Queued).filter_map(|d| {
         Some(RecordedPizza {
             id: d.pizza,
-            recipe: order.items.get(usize::from(d.pizza.item))?,
+            recipe: &order.items.get(usize::from(d.pizza.item))?.recipe,
             recipe_version: d.recipe_version,
             reason: Some(d.reason),
             wall: if d.wall == 0 { wall_of(d.at, placed.0, placed.1) } else { d.wall },
@@ -123,6 +123,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::DevicesUncontrolled { .. }
         | Question::AnotherCluster { .. }
         | Question::PizzaFell { .. }
+        | Question::Refill(_)
         | Question::EmergencyStop { .. } => false,
     }
 }
@@ -248,6 +249,7 @@ fn incident(incident: &Incident) -> String {
         Question::SlotDisputed { .. } => "slot-disputed",
         Question::RemoveFromOven { .. } => "remove-from-oven",
         Question::PizzaFell { .. } => "pizza-fell",
+        Question::Refill(_) => "refill",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };

@@ -1,0 +1,159 @@
+//! Handlers for the menu as shops see it, for sold-out marks, and for removing recipes.
+
+use axum::extract::State;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::menu::{Article, Mark};
+use brigade_kitchen::{AuditContext, Command, MenuChange, RecipeId};
+use brigade_protocol::Id as IdText;
+use brigade_web::timestamp::Moment;
+use brigade_web::{parse_rfc3339, rfc3339};
+
+use super::Api;
+use super::answer::Answer;
+use super::extract::{Existing, Id, Json, MaybeJson, Plain, Query};
+use super::problems::{Kind, Problem};
+use super::requester::{Requester, Word};
+use super::views::menu::MenuView;
+
+/// Kind of article. Sizes count as options.
+#[derive(Clone, Copy, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ArticleKind {
+    Recipe,
+    Option,
+    Ingredient,
+}
+
+/// An article that is sold out.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "kind": "recipe", "id": "funghi" })))]
+pub struct SoldOutBody {
+    /// Kind of article.
+    kind: ArticleKind,
+    /// ID of the recipe, option, size or ingredient.
+    id: IdText,
+    /// Time when it is available again, at most a year ahead. Default: until it is marked as available.
+    #[schema(value_type = Option<Moment>)]
+    until: Option<String>,
+    /// Your name.
+    #[schema(max_length = 100)]
+    actor: Option<String>,
+    /// Reason for the request.
+    #[schema(max_length = 200)]
+    reason: Option<String>,
+}
+
+/// An article that is available again.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AvailableBody {
+    /// Kind of article.
+    kind: ArticleKind,
+    /// ID of the recipe, option, size or ingredient.
+    id: IdText,
+    /// Your name.
+    #[schema(max_length = 100)]
+    actor: Option<String>,
+    /// Reason for the request.
+    #[schema(max_length = 200)]
+    reason: Option<String>,
+}
+
+/// `GET /v1/menu`: lists the recipes with their options, allergens and availability.
+#[utoipa::path(
+    get,
+    path = "/v1/menu",
+    operation_id = "show_menu",
+    tag = "menu",
+    params(Plain),
+    responses((status = 200, body = MenuView)),
+)]
+pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<MenuView>, Problem> {
+    api.read(query.consistency, |kitchen, _| MenuView::of(kitchen)).await
+}
+
+/// `POST /v1/menu/sold-out`: pauses a recipe, an option or an ingredient.
+///
+/// New orders that need it are refused, and the main backend sends them to other kitchens. Accepted orders are still made.
+#[utoipa::path(
+    post,
+    path = "/v1/menu/sold-out",
+    operation_id = "mark_sold_out",
+    tag = "menu",
+    request_body = SoldOutBody,
+    responses((status = 200, body = MenuView)),
+    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+)]
+pub async fn mark_sold_out(
+    State(api): State<Api>,
+    requester: Requester,
+    Json(body): Json<SoldOutBody>,
+) -> Result<Answer<MenuView>, Problem> {
+    let invalid = || Problem::new(Kind::Invalid, "until is not a time: use the form 2026-07-28T18:00:00+02:00");
+    let until_wall = body.until.map(|text| parse_rfc3339(&text).ok_or_else(invalid)).transpose()?;
+    let change = until_wall.map(|wall| format!("sold out until {}", rfc3339(wall))).unwrap_or_default();
+    let asked = AuditContext { change, ..requester.audit_context(&Word { actor: body.actor, reason: body.reason })? };
+    let article = name_article(body.kind, body.id);
+    change_menu(&api, asked, MenuChange::MarkSoldOut { article, mark: Mark { until_wall } }).await
+}
+
+/// `POST /v1/menu/available`: removes a sold-out mark.
+///
+/// An ingredient that has run out needs a delivery, a count or a refill instead.
+#[utoipa::path(
+    post,
+    path = "/v1/menu/available",
+    operation_id = "mark_available",
+    tag = "menu",
+    request_body = AvailableBody,
+    responses((status = 200, body = MenuView)),
+    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+)]
+pub async fn mark_available(
+    State(api): State<Api>,
+    requester: Requester,
+    Json(body): Json<AvailableBody>,
+) -> Result<Answer<MenuView>, Problem> {
+    let asked = requester.audit_context(&Word { actor: body.actor, reason: body.reason })?;
+    change_menu(&api, asked, MenuChange::MarkAvailable { article: name_article(body.kind, body.id) }).await
+}
+
+/// `DELETE /v1/recipes/{id}`: takes a recipe off the menu.
+///
+/// Accepted orders are still made. The request is safe to repeat.
+#[utoipa::path(
+    delete,
+    path = "/v1/recipes/{id}",
+    operation_id = "remove_recipe",
+    tag = "menu",
+    params(("id" = IdText, Path, description = "Recipe ID.")),
+    request_body = Option<Word>,
+    responses((status = 200, body = MenuView)),
+    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+)]
+pub async fn remove_recipe(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(Existing(recipe)): Id<Existing<RecipeId>>,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<MenuView>, Problem> {
+    change_menu(&api, requester.audit_context(&said)?, MenuChange::RemoveRecipe { recipe }).await
+}
+
+async fn change_menu(api: &Api, asked: AuditContext, change: MenuChange) -> Result<Answer<MenuView>, Problem> {
+    api.write(asked, Command::ChangeMenu(change)).await?;
+    Ok(api.read_now(|kitchen, _| MenuView::of(kitchen)))
+}
+
+fn name_article(kind: ArticleKind, id: IdText) -> Article {
+    let id = String::from(id);
+    let article = match kind {
+        ArticleKind::Recipe => id.try_into().map(Article::Recipe),
+        ArticleKind::Option => id.try_into().map(Article::Option),
+        ArticleKind::Ingredient => id.try_into().map(Article::Ingredient),
+    };
+    article.expect("all kinds of IDs have the same form")
+}

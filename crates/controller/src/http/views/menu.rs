@@ -1,0 +1,65 @@
+//! API representation of the menu and of the stock.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::Kitchen;
+use brigade_kitchen::menu::Outlook;
+use brigade_protocol::offer::{Offer, SoldOut};
+
+use crate::offers::{describe_lack, list_offers};
+
+/// The menu as shops see it.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct MenuView {
+    /// All recipes, including those that are sold out.
+    pub items: Vec<OfferView>,
+    /// Articles that people have marked as sold out.
+    pub marks: Vec<SoldOut>,
+}
+
+/// A recipe with its choices and its availability.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct OfferView {
+    /// Recipe ID.
+    pub recipe: String,
+    #[serde(flatten)]
+    pub offer: Offer,
+}
+
+impl MenuView {
+    pub fn of(kitchen: &Kitchen) -> Self {
+        let items = list_offers(kitchen).into_iter().map(|(id, offer)| OfferView { recipe: id.into(), offer });
+        let marks = kitchen.marks().map(|(article, mark)| describe_lack(article, Some(*mark)));
+        Self { items: items.collect(), marks: marks.collect() }
+    }
+}
+
+/// The stock of an ingredient. All amounts are in the unit that the recipes use for it.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct IngredientView {
+    /// Ingredient ID.
+    pub id: String,
+    /// Amount in the kitchen: the count, or the sum of the hoppers if that is higher. Null without either, which means unlimited.
+    pub level: Option<u64>,
+    /// Reported amount in each device.
+    pub hoppers: BTreeMap<String, u64>,
+    /// Amount for accepted pizzas that are due within a day, and have not been prepared yet.
+    pub reserved: u64,
+    /// A `refill` incident is raised if less than this is unreserved.
+    pub low: u64,
+    /// Estimated milliseconds until less than one portion is left. Null if the accepted orders leave more, or if the line stands still.
+    pub runs_out_in_ms: Option<u64>,
+    /// The same estimate for the sum of the hoppers.
+    pub hoppers_empty_in_ms: Option<u64>,
+}
+
+impl IngredientView {
+    pub fn of(outlook: Outlook) -> Self {
+        let Outlook { id, level, hoppers, reserved, low, runs_out_in_ms, hoppers_empty_in_ms } = outlook;
+        let hoppers = hoppers.into_iter().map(|(device, level)| (device.into(), level)).collect();
+        Self { id: id.into(), level, hoppers, reserved, low, runs_out_in_ms, hoppers_empty_in_ms }
+    }
+}

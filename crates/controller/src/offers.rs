@@ -1,0 +1,43 @@
+//! Builds the menu that shops see, for the API and for reports to the backend.
+
+use std::collections::BTreeMap;
+
+use brigade_kitchen::dish::Amounts;
+use brigade_kitchen::item::{Choice, Part, Quantity};
+use brigade_kitchen::menu::{Article, Mark};
+use brigade_kitchen::{Item, Kitchen, Recipe};
+use brigade_protocol::Id;
+use brigade_protocol::offer::{Offer, OptionOffer, SoldOut};
+
+pub fn list_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
+    let reserved = kitchen.sum_reserved();
+    kitchen.recipes().map(|recipe| (Id::from(&recipe.id), build_offer(kitchen, recipe, &reserved))).collect()
+}
+
+fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer {
+    let plain = || Item::from(recipe.id.clone());
+    let check = |item: Item| kitchen.find_lack(recipe, &item, reserved, 0).map(|l| describe_lack(&l.article, l.mark));
+    let sizes = recipe.sizes.iter().map(|(id, size)| {
+        let sold_out = check(Item { size: Some(id.clone()), ..plain() });
+        (id.clone(), OptionOffer { title: size.title.clone(), quantity_max: 1, sold_out, ..OptionOffer::default() })
+    });
+    let options = recipe.options.clone().into_iter().map(|(id, option)| {
+        let options = vec![Choice { id: id.clone(), quantity: Quantity::default(), part: Part::Whole }];
+        let (sold_out, quantity_max) = (check(Item { options, ..plain() }), option.quantity_max);
+        (id, OptionOffer { title: option.title, allergens: option.allergens, quantity_max, sold_out })
+    });
+    Offer {
+        title: recipe.title.clone(),
+        allergens: recipe.allergens.clone(),
+        sold_out: check(plain()),
+        left: kitchen.count_pizzas_left(&recipe.uses, reserved).map(|(pizzas, _)| pizzas),
+        sizes: sizes.collect(),
+        options: options.collect(),
+    }
+}
+
+pub fn describe_lack(article: &Article, mark: Option<Mark>) -> SoldOut {
+    let (kind, id) = article.split();
+    let until = mark.and_then(|mark| mark.until_wall).map(brigade_web::rfc3339);
+    SoldOut { kind: kind.to_owned(), id: id.to_owned(), marked: mark.is_some(), until }
+}

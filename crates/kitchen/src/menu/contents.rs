@@ -1,0 +1,131 @@
+//! Derives a pizza's ingredients, allergens and device parameters from its item and its recipe.
+
+use serde::{Deserialize, Serialize};
+
+use crate::dish::{AMOUNT_MAX, Allergens, Amounts, FreeParams, RecipeOption};
+use crate::ids::{OptionId, is_id};
+use crate::item::{Choice, QUANTITY_MAX};
+use crate::{Action, Item, Kitchen, Pizza, PizzaId, PizzaState, Recipe, RecipeId, Refusal, Rules};
+
+/// Maximum length of each list in a recipe. The whole menu is part of each report to the backend.
+const ENTRIES_MAX: usize = 48;
+
+/// The part of a task's parameters that describes the pizza.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Details {
+    pub item: Item,
+    pub order_note: String,
+    pub recipe_params: FreeParams,
+}
+
+impl Recipe {
+    /// Returns the oldest rules version that supports this recipe.
+    pub fn since(&self) -> Rules {
+        let entries =
+            self.allergens.len() + self.uses.len() + self.sizes.len() + self.options.len() + self.params.len();
+        if entries > 0 || self.is_removed { Rules::MENU } else { Rules::FIRST }
+    }
+
+    pub(crate) fn check_dish(&self) -> Result<(), String> {
+        let require = |holds: bool, fault: String| if holds { Ok(()) } else { Err(fault) };
+        let allergens = self.options.values().map(|option| option.allergens.len());
+        let own = [self.allergens.len(), self.sizes.len(), self.options.len()];
+        let is_short = self.list_portions().map(Amounts::len).chain(allergens).chain(own).all(|n| n <= ENTRIES_MAX);
+        require(
+            is_short,
+            format!("has too many allergens, ingredients, sizes or options: use at most {ENTRIES_MAX} each"),
+        )?;
+        let has_amounts =
+            self.list_portions().flatten().all(|(id, n)| is_id(id.as_str()) && (1..=AMOUNT_MAX).contains(n));
+        require(has_amounts, format!("has an invalid entry in uses: give an ID and an amount of 1 to {AMOUNT_MAX}"))?;
+        let has_sizes = self.sizes.values().all(|size| (1..=1_000).contains(&size.uses_pct));
+        require(has_sizes, "has an invalid uses_pct: use 1 to 1000".to_owned())?;
+        let has_quantities = self.options.values().all(|option| option.quantity_max <= QUANTITY_MAX);
+        require(has_quantities, format!("has an invalid quantity_max: use 0 to {QUANTITY_MAX}"))?;
+        let has_titles = self.list_option_titles().all(|title| title.len() <= 100);
+        require(has_titles, "has a size or option with a long title: use at most 100 bytes".to_owned())
+    }
+
+    pub(crate) fn list_option_titles(&self) -> impl Iterator<Item = &String> {
+        self.sizes.values().map(|size| &size.title).chain(self.options.values().map(|option| &option.title))
+    }
+
+    /// Returns the ingredients of the plain pizza, and of one portion of each option.
+    pub(super) fn list_portions(&self) -> impl Iterator<Item = &Amounts> {
+        self.options.values().map(|option| &option.uses).chain([&self.uses])
+    }
+
+    pub(super) fn find_unknown_option<'a>(&self, item: &'a Item) -> Option<&'a OptionId> {
+        let option = item.options.iter().map(|choice| &choice.id).find(|id| !self.options.contains_key(id));
+        item.size.as_ref().filter(|id| !self.sizes.contains_key(id)).or(option)
+    }
+
+    fn list_added<'a>(&'a self, item: &'a Item) -> impl Iterator<Item = (&'a Choice, &'a RecipeOption)> {
+        item.options.iter().filter(|c| c.is_added()).filter_map(|c| Some((c, self.options.get(&c.id)?)))
+    }
+
+    /// Returns an item's ingredients, rounded up. A topping that is left out is not subtracted.
+    pub(super) fn sum_ingredients(&self, item: &Item) -> Amounts {
+        let pct = item.size.as_ref().and_then(|id| self.sizes.get(id)).map_or(100, |size| u64::from(size.uses_pct));
+        let added = self.list_added(item).map(|(choice, option)| (&option.uses, choice.count_quarters()));
+        let mut sum = Amounts::new();
+        for (uses, quarters) in added.chain([(&self.uses, 4)]) {
+            for (id, amount) in uses {
+                *sum.entry(id.clone()).or_default() += (amount * quarters * pct).div_ceil(400);
+            }
+        }
+        sum
+    }
+
+    /// Leaving out a topping never removes an allergen, because traces may remain.
+    pub(super) fn list_allergens(&self, item: &Item) -> Allergens {
+        self.list_added(item).flat_map(|(_, option)| &option.allergens).chain(&self.allergens).cloned().collect()
+    }
+}
+
+impl Kitchen {
+    pub(crate) fn find_contents(&self, pizza: &Pizza) -> (Amounts, Allergens) {
+        let item = pizza.item();
+        self.recipes.get(&pizza.recipe).map(|r| (r.sum_ingredients(&item), r.list_allergens(&item))).unwrap_or_default()
+    }
+
+    /// Refuses a new version of a recipe that lacks an option of an open order, because its allergens would be unknown.
+    pub(crate) fn check_ordered_options(&self, recipe: &Recipe) -> Result<(), Refusal> {
+        let mut pizzas = self.pizzas.values().filter(|pizza| pizza.recipe == recipe.id);
+        match pizzas.find_map(|pizza| Some((&pizza.order, recipe.find_unknown_option(pizza.custom.as_ref()?)?))) {
+            None => Ok(()),
+            Some((order, option)) => Err(Refusal::Invalid {
+                what: format!(
+                    "order {order} needs {option}: mark it as sold out, and remove it once the order is closed"
+                ),
+            }),
+        }
+    }
+
+    /// Applies a changed recipe to its open pizzas. A started pizza gets the allergens of both versions.
+    pub(crate) fn update_contents(&mut self, recipe: &RecipeId) {
+        let pizzas = self.pizzas.values().filter(|pizza| pizza.recipe == *recipe);
+        let changed =
+            pizzas.map(|p| (p, self.find_contents(p))).filter(|(p, new)| p.uses != new.0 || p.allergens != new.1);
+        for (id, (uses, allergens)) in changed.map(|(pizza, new)| (pizza.id, new)).collect::<Vec<_>>() {
+            let pizza = self.pizzas.get_mut(&id).expect("it was listed above");
+            if pizza.state == PizzaState::Queued {
+                pizza.allergens.clear();
+            }
+            pizza.allergens.extend(allergens);
+            pizza.uses = uses;
+            self.index_pizza(id);
+        }
+    }
+
+    /// Returns the details for a task. None if there are none, or if the action only moves the pizza.
+    pub(crate) fn find_details(&self, id: PizzaId, action: Action) -> Option<Box<Details>> {
+        let pizza = match action {
+            Action::Prep | Action::Bake | Action::Finish | Action::Inspect => self.pizzas.get(&id)?,
+            Action::Load | Action::Unload | Action::Shelve | Action::Discard => return None,
+        };
+        let (note, params) = (&self.orders.get(&pizza.order)?.note, &self.recipes.get(&pizza.recipe)?.params);
+        (pizza.custom.is_some() || !note.is_empty() || !params.is_empty())
+            .then(|| Box::new(Details { item: pizza.item(), order_note: note.clone(), recipe_params: params.clone() }))
+    }
+}

@@ -1,0 +1,33 @@
+//! The invariants of the menu. `state::invariants` lists them.
+
+use super::demand::add_amounts;
+use crate::dish::Amounts;
+use crate::{Kitchen, Millis, PizzaState};
+
+pub(crate) fn pizzas_match_items(k: &Kitchen) -> Result<(), String> {
+    for pizza in k.pizzas.values() {
+        let ordered = k.orders.get(&pizza.order).and_then(|order| order.items.get(usize::from(pizza.id.item)));
+        let (item, (uses, allergens)) = (pizza.item(), k.find_contents(pizza));
+        let is_known = k.recipes.get(&pizza.recipe).is_some_and(|recipe| recipe.find_unknown_option(&item).is_none());
+        if !is_known || ordered != Some(&item) || pizza.uses != uses || !pizza.allergens.is_superset(&allergens) {
+            return Err(format!("{} is {item:?} with {:?}, but the order has {ordered:?}", pizza.id, pizza.allergens));
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn demand_matches_pizzas(k: &Kitchen) -> Result<(), String> {
+    let (mut needed, reserved) = (Amounts::new(), k.pizzas.demand().sum_until(Millis::MAX));
+    k.pizzas.values().filter(|p| p.state == PizzaState::Queued).for_each(|p| add_amounts(&mut needed, &p.uses));
+    if needed == reserved { Ok(()) } else { Err(format!("{needed:?} is needed, but {reserved:?} is reserved")) }
+}
+
+pub(crate) fn shortages_are_reported(k: &Kitchen) -> Result<(), String> {
+    for (id, needed) in k.sum_queued() {
+        let is_short = k.find_level(&id).is_some_and(|level| level < needed);
+        if is_short && k.in_charge().is_some() && k.list_shortages().all(|(reported, _)| *reported != id) {
+            return Err(format!("the queued pizzas lack {id}"));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,163 @@
+//! The menu beyond baking times: options, allergens, sold-out marks and ingredients.
+//!
+//! An order is accepted only if its ingredients can be reserved (`admission`), and a pizza is started only if its robot has them
+//! (`supply`). A shortage therefore stops new orders first. It can delay or return an accepted order, but never fails one.
+
+mod admission;
+mod contents;
+mod demand;
+mod invariants;
+mod marks;
+mod outlook;
+mod refills;
+mod stock;
+mod supply;
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{DeliveryId, IngredientId, OptionId};
+use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply};
+
+pub use admission::Lack;
+pub use contents::Details;
+pub(crate) use demand::Demand;
+pub(crate) use invariants::{demand_matches_pizzas, pizzas_match_items, shortages_are_reported};
+pub use marks::Mark;
+pub use outlook::Outlook;
+pub(crate) use refills::Warning;
+pub use refills::{Refill, Urgency};
+pub(crate) use stock::Stock;
+
+/// A person's change to the menu or the stock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MenuChange {
+    /// Stops new orders that need the article. Accepted orders are still made.
+    MarkSoldOut {
+        article: Article,
+        mark: Mark,
+    },
+    MarkAvailable {
+        article: Article,
+    },
+    /// Takes a recipe off the menu. Accepted orders are still made.
+    RemoveRecipe {
+        recipe: RecipeId,
+    },
+    /// Sets the amount in the whole kitchen. If `low` is None, the warning level stays the same.
+    CountStock {
+        ingredient: IngredientId,
+        level: u64,
+        low: Option<u64>,
+    },
+    ForgetCount {
+        ingredient: IngredientId,
+    },
+    AddDelivery {
+        ingredient: IngredientId,
+        delivery: DeliveryId,
+        amount: u64,
+    },
+}
+
+/// Anything that can be sold out.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Article {
+    Recipe(RecipeId),
+    /// An option or a size.
+    Option(OptionId),
+    Ingredient(IngredientId),
+}
+
+impl Article {
+    /// Returns the kind and the ID.
+    pub fn split(&self) -> (&'static str, &str) {
+        match self {
+            Self::Recipe(id) => ("recipe", id.as_str()),
+            Self::Option(id) => ("option", id.as_str()),
+            Self::Ingredient(id) => ("ingredient", id.as_str()),
+        }
+    }
+
+    fn is_part_of(&self, recipe: &Recipe) -> bool {
+        match self {
+            Self::Recipe(id) => recipe.id == *id,
+            Self::Option(id) => recipe.options.contains_key(id) || recipe.sizes.contains_key(id),
+            Self::Ingredient(id) => recipe.list_portions().any(|uses| uses.contains_key(id)),
+        }
+    }
+}
+
+impl fmt::Display for Article {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (kind, id) = self.split();
+        write!(f, "{kind} {id}")
+    }
+}
+
+impl MenuChange {
+    /// Returns the action, object and detail for the audit log.
+    pub(crate) fn describe(&self) -> (&'static str, String, String) {
+        let (action, detail) = match self {
+            Self::MarkSoldOut { .. } => ("mark_sold_out", "sold out".to_owned()),
+            Self::MarkAvailable { .. } => ("mark_available", "available".to_owned()),
+            Self::RemoveRecipe { .. } => ("remove_recipe", "removed".to_owned()),
+            Self::CountStock { level, .. } => ("count_stock", format!("counted {level}")),
+            Self::ForgetCount { .. } => ("forget_count", "no longer counted".to_owned()),
+            Self::AddDelivery { delivery, amount, .. } => ("add_delivery", format!("delivery {delivery} of {amount}")),
+        };
+        let article = self.article();
+        let (kind, id) = article.split();
+        (action, format!("{kind}s/{id}"), detail)
+    }
+
+    fn article(&self) -> Article {
+        match self {
+            Self::MarkSoldOut { article, .. } | Self::MarkAvailable { article } => article.clone(),
+            Self::RemoveRecipe { recipe } => Article::Recipe(recipe.clone()),
+            Self::CountStock { ingredient, .. }
+            | Self::ForgetCount { ingredient }
+            | Self::AddDelivery { ingredient, .. } => Article::Ingredient(ingredient.clone()),
+        }
+    }
+}
+
+impl Kitchen {
+    pub(crate) fn change_menu(&mut self, change: &MenuChange) -> Result<Reply, Refusal> {
+        let article = change.article();
+        if !self.knows_article(&article) {
+            return Err(Refusal::NotOnMenu { article });
+        }
+        let is_changed = match change {
+            MenuChange::MarkSoldOut { article, mark } => self.mark_sold_out(article, *mark)?,
+            MenuChange::MarkAvailable { article } => self.marks.remove(article).is_some(),
+            MenuChange::RemoveRecipe { recipe } => self.remove_recipe(recipe),
+            MenuChange::CountStock { ingredient, level, low } => self.count_stock(ingredient, *level, *low)?,
+            MenuChange::ForgetCount { ingredient } => self.stock.remove(ingredient).is_some(),
+            MenuChange::AddDelivery { ingredient, delivery, amount } => {
+                self.add_delivery(ingredient, delivery, *amount)?
+            }
+        };
+        if !is_changed {
+            return Ok(Reply::Unchanged);
+        }
+        self.event(Event::MenuChanged { article: article.to_string(), change: change.describe().2 });
+        Ok(Reply::Done)
+    }
+
+    /// Refusing unknown articles catches typing errors, and limits the number of rows.
+    fn knows_article(&self, article: &Article) -> bool {
+        let is_counted = matches!(article, Article::Ingredient(id) if self.stock.contains(id));
+        is_counted || self.marks.contains(article) || self.recipes.values().any(|recipe| article.is_part_of(recipe))
+    }
+
+    fn remove_recipe(&mut self, id: &RecipeId) -> bool {
+        let Some(recipe) = self.recipe(id).cloned() else { return false };
+        self.recipes.insert(id.clone(), Recipe { is_removed: true, ..recipe });
+        self.marks.remove(&Article::Recipe(id.clone()));
+        true
+    }
+}

@@ -1,0 +1,67 @@
+//! Forecasts when the accepted orders use up each ingredient. `apply` does not depend on this.
+
+use std::collections::BTreeMap;
+
+use super::demand::amount_of;
+use crate::ids::IngredientId;
+use crate::schedule::queue_key;
+use crate::{DeviceId, Kitchen, Millis, Pizza, PizzaState, Recipe};
+
+/// The stock of an ingredient, and its forecast.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outlook {
+    pub id: IngredientId,
+    /// None if the ingredient is unlimited.
+    pub level: Option<u64>,
+    pub hoppers: BTreeMap<DeviceId, u64>,
+    pub reserved: u64,
+    pub low: u64,
+    /// Time until less than one portion is left. None if the accepted orders leave more, or if the line stands still.
+    pub runs_out_in_ms: Option<Millis>,
+    /// The same for the sum of the hoppers.
+    pub hoppers_empty_in_ms: Option<Millis>,
+}
+
+impl Kitchen {
+    /// Returns all ingredients that are used, counted or reported.
+    pub fn forecast_stock(&self) -> Vec<Outlook> {
+        let mut ids = self.list_tracked();
+        ids.extend(self.recipes().flat_map(Recipe::list_portions).flat_map(BTreeMap::keys));
+        let (reserved, starts) = (self.sum_reserved(), self.estimate_starts());
+        let forecast = |id: &IngredientId| {
+            let hoppers: BTreeMap<_, _> =
+                self.list_hoppers(id).map(|(device, level)| (device.id.clone(), level)).collect();
+            let (level, portion) = (self.find_level(id), self.find_portion(id));
+            let find_end = |level| find_end(id, level, portion, &starts);
+            Outlook {
+                id: id.clone(),
+                level,
+                reserved: amount_of(&reserved, id),
+                low: self.find_low_level(id, portion),
+                runs_out_in_ms: level.and_then(find_end),
+                hoppers_empty_in_ms: hoppers.values().copied().reduce(|a, b| a + b).and_then(find_end),
+                hoppers,
+            }
+        };
+        ids.into_iter().map(forecast).collect()
+    }
+
+    /// Returns the time until each preparation starts, at the line's highest steady rate.
+    fn estimate_starts(&self) -> Vec<(Millis, &Pizza)> {
+        let mut starts: Vec<_> = self.list_preparations().map(|pizza| (0, pizza)).collect();
+        let Some(rate) = self.present_limit() else { return starts };
+        let mut queued: Vec<_> = self.pizzas.values().filter(|pizza| pizza.state == PizzaState::Queued).collect();
+        queued.sort_by_key(|pizza| queue_key(pizza));
+        starts.extend((1..).map(|n| n * 3_600_000_000 / rate.milli_per_hour).zip(queued));
+        starts
+    }
+}
+
+fn find_end(id: &IngredientId, level: u64, portion: u64, starts: &[(Millis, &Pizza)]) -> Option<Millis> {
+    let mut needed = portion;
+    let uses = starts.iter().map(|(in_ms, pizza)| (*in_ms, amount_of(&pizza.uses, id)));
+    [(0, 0)].into_iter().chain(uses).find_map(|(in_ms, amount)| {
+        needed += amount;
+        (needed > level).then_some(in_ms)
+    })
+}

@@ -1,0 +1,164 @@
+//! Asks people to refill ingredients, and returns the backend orders that can't be made.
+//!
+//! An incident closes by itself after the refill. If a person closes it earlier, it is raised again only when its urgency changes.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::demand::amount_of;
+use crate::dish::RESERVE_AHEAD_MS;
+use crate::ids::IngredientId;
+use crate::schedule::LOOK_AHEAD;
+use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, Recipe};
+
+/// Default warning level, in portions. A robot works for about five minutes with this amount.
+const LOW_PORTIONS: u64 = 5;
+
+/// A request to refill an ingredient.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Refill {
+    pub ingredient: IngredientId,
+    /// Device whose hopper must be refilled. None for the stock of the whole kitchen.
+    pub device: Option<DeviceId>,
+    pub urgency: Urgency,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Urgency {
+    /// The amount is below the warning level.
+    Low,
+    /// The amount is too small for another pizza.
+    Out,
+    /// The amount is too small for the accepted orders.
+    Short,
+}
+
+/// Record of a request that has been made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Warning {
+    incident: u64,
+    since: Millis,
+}
+
+impl Refill {
+    pub(crate) fn describe(&self) -> String {
+        let id = &self.ingredient;
+        let problem = match (&self.device, self.urgency) {
+            (Some(device), Urgency::Low) => format!("{device} is running out of {id}"),
+            (Some(device), Urgency::Out | Urgency::Short) => format!("{device} has run out of {id}"),
+            (None, Urgency::Low) => format!("The kitchen is running out of {id}"),
+            (None, Urgency::Out) => format!("The kitchen has no {id} left for new orders"),
+            (None, Urgency::Short) => format!("The kitchen lacks {id} for accepted orders"),
+        };
+        let remedy = if self.device.is_some() { "Refill its hopper" } else { "Refill it, or enter a delivery" };
+        format!("{problem}. {remedy}. To dismiss this message, decide: resolved")
+    }
+}
+
+impl Kitchen {
+    pub(crate) fn review_stock(&mut self) {
+        self.return_unsupplied_orders();
+        let due = self.list_due_refills();
+        for refill in self.refills.keys().filter(|refill| !due.contains(refill)).cloned().collect::<Vec<_>>() {
+            let warning = self.refills.remove(&refill).expect("it was listed above");
+            self.close_incident(warning.incident, "the level has changed", "", "");
+        }
+        for refill in due {
+            if !self.refills.contains(&refill) {
+                let incident = self.raise_incident(Question::Refill(refill.clone()), None);
+                self.refills.insert(refill, Warning { incident, since: self.meta.now });
+            }
+        }
+        if let Some(at) = self.list_shortages().map(|(_, at)| at).filter(|at| *at > self.meta.now).min() {
+            self.replan_in(at - self.meta.now);
+        }
+    }
+
+    /// Returns the ingredients that have a count or a hopper.
+    pub(super) fn list_tracked(&self) -> BTreeSet<&IngredientId> {
+        self.stock.keys().chain(self.list_prep_devices().flat_map(|device| device.hoppers.keys())).collect()
+    }
+
+    /// Returns the largest amount that a recipe or an option on the menu uses.
+    pub(super) fn find_portion(&self, id: &IngredientId) -> u64 {
+        self.recipes().flat_map(Recipe::list_portions).map(|uses| amount_of(uses, id)).max().unwrap_or(0)
+    }
+
+    pub(super) fn find_low_level(&self, id: &IngredientId, portion: u64) -> u64 {
+        self.stock.get(id).and_then(|stock| stock.low).unwrap_or(LOW_PORTIONS * portion)
+    }
+
+    fn list_due_refills(&self) -> Vec<Refill> {
+        let (tracked, mut due) = (self.list_tracked(), Vec::new());
+        if tracked.is_empty() {
+            return due;
+        }
+        let (queued, reserved) = (self.sum_queued(), self.sum_reserved());
+        for id in tracked {
+            let (level, portion) = (self.find_level(id).unwrap_or(0), self.find_portion(id));
+            // Running preparations are ignored here, because a hopper's level may already reflect them.
+            if level < amount_of(&queued, id) {
+                due.push(Refill { ingredient: id.clone(), device: None, urgency: Urgency::Short });
+            } else {
+                let free = level.saturating_sub(amount_of(&reserved, id));
+                due.extend(self.judge_level(id, None, free, portion, self.find_low_level(id, portion)));
+            }
+            for (device, level) in
+                self.list_hoppers(id).filter(|(device, _)| device.standing == crate::Standing::Adopted)
+            {
+                let next = self.pizzas.demand().list().take(LOOK_AHEAD).map(|(.., uses)| amount_of(uses, id));
+                due.extend(self.judge_level(
+                    id,
+                    Some(&device.id),
+                    level,
+                    next.fold(portion, u64::max),
+                    LOW_PORTIONS * portion,
+                ));
+            }
+        }
+        due
+    }
+
+    /// A warning ends only half a portion above its limit, so that a noisy sensor does not repeat it.
+    fn judge_level(
+        &self,
+        id: &IngredientId,
+        device: Option<&DeviceId>,
+        level: u64,
+        portion: u64,
+        low: u64,
+    ) -> Option<Refill> {
+        [(Urgency::Out, portion), (Urgency::Low, low)].into_iter().find_map(|(urgency, limit)| {
+            let refill = Refill { ingredient: id.clone(), device: device.cloned(), urgency };
+            let margin = if self.refills.contains(&refill) { portion / 2 } else { 0 };
+            (level < limit + margin).then_some(refill)
+        })
+    }
+
+    /// Returns each ingredient that accepted orders lack, with the time from which such orders go back to the backend.
+    pub(super) fn list_shortages(&self) -> impl Iterator<Item = (&IngredientId, Millis)> {
+        let shortages = self.refills.iter().filter(|(refill, _)| refill.urgency == Urgency::Short);
+        shortages.map(|(refill, warning)| (&refill.ingredient, warning.since + self.settings().return_after_ms))
+    }
+
+    fn return_unsupplied_orders(&mut self) {
+        let lasting: Vec<_> =
+            self.list_shortages().filter(|(_, at)| *at <= self.meta.now).map(|(id, _)| id.clone()).collect();
+        for id in lasting {
+            while let Some(order) = self.find_order_to_return(&id) {
+                self.abandon_order(&order, OrderStatus::Returned, &format!("ingredient {id} is sold out"));
+            }
+        }
+    }
+
+    /// While an ingredient is short, returns the least urgent backend order that needs it and has not been started.
+    fn find_order_to_return(&self, id: &IngredientId) -> Option<OrderId> {
+        self.find_level(id).filter(|level| *level < amount_of(&self.sum_queued(), id))?;
+        let pizzas = self.pizzas.demand().list().rev();
+        let pizzas = pizzas.filter(|(at, _, uses)| *at <= self.meta.now + RESERVE_AHEAD_MS && uses.contains_key(id));
+        let mut orders = pizzas.filter_map(|(_, pizza, _)| self.orders.get(&self.pizzas.get(&pizza)?.order));
+        orders.find(|order| order.is_returnable()).map(|order| order.id.clone())
+    }
+}

@@ -1,0 +1,114 @@
+//! Tracks the level of each ingredient. People count the whole kitchen's stock, and each preparation reduces that count. Devices
+//! report their hoppers. An ingredient with neither a count nor a hopper is unlimited.
+
+use std::collections::VecDeque;
+
+use serde::{Deserialize, Serialize};
+
+use super::demand::add_amounts;
+use crate::dish::{AMOUNT_MAX, Amounts, RESERVE_AHEAD_MS};
+use crate::ids::{DeliveryId, IngredientId};
+use crate::{Action, Device, Kitchen, Life, Pizza, PizzaId, PizzaState, Refusal, Standing};
+
+/// Number of deliveries per ingredient that are remembered to detect retries.
+const DELIVERIES_MAX: usize = 32;
+
+/// The counted stock of an ingredient.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Stock {
+    /// Amount in the whole kitchen, including the hoppers.
+    pub level: u64,
+    /// A person is warned if less than this is unreserved.
+    pub low: Option<u64>,
+    deliveries: VecDeque<(DeliveryId, u64)>,
+}
+
+impl Kitchen {
+    /// Returns true if the count is new or different.
+    pub(super) fn count_stock(&mut self, id: &IngredientId, level: u64, low: Option<u64>) -> Result<bool, Refusal> {
+        if level.max(low.unwrap_or(0)) > AMOUNT_MAX {
+            return Err(Refusal::Invalid { what: format!("level or low is too high: use at most {AMOUNT_MAX}") });
+        }
+        let before = self.stock.get(id).cloned().unwrap_or_default();
+        let stock = Stock { level, low: low.or(before.low), ..before };
+        let is_changed = self.stock.get(id) != Some(&stock);
+        self.stock.insert(id.clone(), stock);
+        Ok(is_changed)
+    }
+
+    /// Returns false if the delivery has already been added.
+    pub(super) fn add_delivery(
+        &mut self,
+        id: &IngredientId,
+        delivery: &DeliveryId,
+        amount: u64,
+    ) -> Result<bool, Refusal> {
+        let mut stock = self.stock.get(id).cloned().unwrap_or_default();
+        if let Some((_, known)) = stock.deliveries.iter().find(|(known, _)| known == delivery) {
+            return if *known == amount {
+                Ok(false)
+            } else {
+                Err(Refusal::DeliveryKeyReused { delivery: delivery.clone() })
+            };
+        }
+        stock.level = self.find_level(id).unwrap_or(0).saturating_add(amount);
+        if amount == 0 || stock.level > AMOUNT_MAX {
+            let what = format!("amount is {amount}: use at least 1, and keep the level within {AMOUNT_MAX}");
+            return Err(Refusal::Invalid { what });
+        }
+        stock.deliveries.push_front((delivery.clone(), amount));
+        stock.deliveries.truncate(DELIVERIES_MAX);
+        self.stock.insert(id.clone(), stock);
+        Ok(true)
+    }
+
+    /// Reduces the count by a pizza whose preparation is ending, successfully or not.
+    pub(crate) fn consume_ingredients(&mut self, id: PizzaId) {
+        let Some(pizza) = self.pizzas.get(&id).filter(|pizza| pizza.state == PizzaState::Prepping) else { return };
+        for (ingredient, amount) in &pizza.uses {
+            if let Some(stock) = self.stock.get_mut(ingredient) {
+                stock.level = stock.level.saturating_sub(*amount);
+            }
+        }
+    }
+
+    /// Returns the devices whose hoppers count.
+    pub(super) fn list_prep_devices(&self) -> impl Iterator<Item = &Device> {
+        self.devices
+            .values()
+            .filter(|d| !matches!(d.standing, Standing::Pending | Standing::Retired) && d.facts.can(Action::Prep))
+    }
+
+    pub(super) fn list_hoppers(&self, id: &IngredientId) -> impl Iterator<Item = (&Device, u64)> {
+        self.list_prep_devices().filter_map(move |device| Some((device, AMOUNT_MAX.min(*device.hoppers.get(id)?))))
+    }
+
+    /// Returns the amount in the kitchen, or None if it is unknown. The hoppers correct a count that is too low.
+    pub(super) fn find_level(&self, id: &IngredientId) -> Option<u64> {
+        // A robot that is out of service can't use its hopper. If all are, the kitchen has an outage, not a shortage.
+        let serves = |device: &Device| device.standing == Standing::Adopted && device.life != Life::Lost;
+        let usable = self
+            .list_hoppers(id)
+            .filter(|(device, _)| serves(device))
+            .map(|(_, level)| level)
+            .reduce(u64::saturating_add);
+        let in_hoppers = usable.or_else(|| self.list_hoppers(id).map(|(_, level)| level).reduce(u64::saturating_add));
+        self.stock.get(id).map(|stock| stock.level).max(in_hoppers)
+    }
+
+    pub(super) fn list_preparations(&self) -> impl Iterator<Item = &Pizza> {
+        self.active_pizzas().filter(|pizza| pizza.state == PizzaState::Prepping)
+    }
+
+    /// Returns the ingredients that are reserved for queued pizzas.
+    pub(super) fn sum_queued(&self) -> Amounts {
+        self.pizzas.demand().sum_until(self.meta.now + RESERVE_AHEAD_MS)
+    }
+
+    /// Returns the ingredients that are reserved for queued pizzas and for running preparations.
+    pub fn sum_reserved(&self) -> Amounts {
+        let mut sum = self.sum_queued();
+        self.list_preparations().for_each(|pizza| add_amounts(&mut sum, &pizza.uses));
+        sum
+    }
+}

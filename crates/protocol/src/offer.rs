@@ -1,0 +1,60 @@
+//! A recipe as shops see it. Kitchens report offers to the backend, and both publish them at `/v1/menu`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use brigade_types::dish::Allergens;
+use brigade_types::ids::{AllergenId, OptionId};
+
+/// A recipe with its choices and its availability.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct Offer {
+    /// Display name.
+    pub title: String,
+    /// Declared allergens of the pizza without options. An empty list does not mean that it has none.
+    #[schema(value_type = Vec<AllergenId>)]
+    pub allergens: Allergens,
+    /// Present if the recipe can't be ordered now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sold_out: Option<SoldOut>,
+    /// Number of plain pizzas for which ingredients are left. Missing if there is no limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub left: Option<u64>,
+    /// Sizes by ID.
+    pub sizes: BTreeMap<OptionId, OptionOffer>,
+    /// Options by ID.
+    pub options: BTreeMap<OptionId, OptionOffer>,
+}
+
+/// A size or an option.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct OptionOffer {
+    /// Display name.
+    pub title: String,
+    /// Allergens that it adds.
+    #[schema(value_type = Vec<AllergenId>)]
+    pub allergens: Allergens,
+    /// Maximum number of portions.
+    pub quantity_max: u8,
+    /// Present if the recipe can't be ordered with it now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sold_out: Option<SoldOut>,
+}
+
+/// The reason why something is sold out.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SoldOut {
+    /// Kind of the missing article: `recipe`, `option` or `ingredient`.
+    pub kind: String,
+    /// ID of the missing article.
+    pub id: String,
+    /// True if a person marked the article, and false if it has run out.
+    pub marked: bool,
+    /// End of the mark (RFC 3339, UTC), if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
+}

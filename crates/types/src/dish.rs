@@ -1,0 +1,76 @@
+//! The parts of a recipe that describe the food: ingredients, allergens, sizes and options.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::ids::{AllergenId, IngredientId};
+
+/// Amounts of ingredients. The site chooses a unit for each ingredient, such as grams or pieces.
+pub type Amounts = BTreeMap<IngredientId, u64>;
+pub type Allergens = BTreeSet<AllergenId>;
+/// A JSON object that is passed to devices without being interpreted.
+pub type FreeParams = serde_json::Map<String, serde_json::Value>;
+
+/// Upper limit for each amount. Sums over all open pizzas therefore fit into 64 bits.
+pub const AMOUNT_MAX: u64 = 1_000_000_000;
+/// Pizzas that are due later than this reserve no ingredients, because deliveries will arrive before then.
+pub const RESERVE_AHEAD_MS: crate::Millis = 86_400_000;
+/// Maximum number of hoppers per device. Each report is stored in the log.
+pub const HOPPERS_MAX: usize = 48;
+/// Maximum size of a recipe's `params` as JSON. An instruction must fit into 4,096 bytes, with options and notes.
+pub const PARAMS_BYTES_MAX: usize = 1_024;
+/// Maximum nesting of `params`. It is far below the limits of all decoders.
+const PARAMS_DEPTH_MAX: usize = 8;
+
+/// A size in which a recipe can be ordered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RecipeSize {
+    /// Display name.
+    #[schema(max_length = 100)]
+    pub title: String,
+    /// Amount of all ingredients, in percent of the amount for a pizza without a size.
+    #[schema(minimum = 1, maximum = 1_000)]
+    pub uses_pct: u16,
+}
+
+/// A topping or another choice that a recipe offers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RecipeOption {
+    /// Display name.
+    #[schema(max_length = 100)]
+    pub title: String,
+    /// Ingredients of one portion on a whole pizza.
+    #[serde(default)]
+    #[schema(value_type = BTreeMap<IngredientId, u64>)]
+    pub uses: Amounts,
+    /// Allergens that the option adds.
+    #[serde(default)]
+    #[schema(value_type = Vec<AllergenId>)]
+    pub allergens: Allergens,
+    /// Maximum number of portions. With 0, the topping can only be left out. Default: 2.
+    #[serde(default = "default_quantity_max")]
+    #[schema(maximum = 10)]
+    pub quantity_max: u8,
+}
+
+fn default_quantity_max() -> u8 {
+    2
+}
+
+/// Refuses parameters that would not fit into an instruction.
+pub fn check_params(params: &FreeParams) -> Result<(), String> {
+    let params = serde_json::Value::Object(params.clone());
+    if params.to_string().len() > PARAMS_BYTES_MAX || measure_depth(&params) > PARAMS_DEPTH_MAX {
+        return Err(format!("params is too large: use at most {PARAMS_BYTES_MAX} bytes and {PARAMS_DEPTH_MAX} levels"));
+    }
+    Ok(())
+}
+
+fn measure_depth(value: &serde_json::Value) -> usize {
+    let fields = value.as_object().into_iter().flat_map(FreeParams::values);
+    fields.chain(value.as_array().into_iter().flatten()).map(|inner| 1 + measure_depth(inner)).max().unwrap_or(0)
+}

@@ -1,0 +1,106 @@
+//! An item of an order: one pizza with its size, options and note. Notes are written by guests, and must never be interpreted.
+
+mod choice;
+mod format;
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::ids::{BadId, OptionId, RecipeId};
+
+pub use choice::{Choice, Part, QUANTITY_MAX, Quantity};
+
+/// Limits that keep an instruction within the 4,096 bytes that devices accept.
+pub const OPTIONS_MAX: usize = 12;
+pub const NOTE_BYTES_MAX: usize = 500;
+
+/// One pizza of an order.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Item {
+    pub recipe: RecipeId,
+    pub size: Option<OptionId>,
+    /// Sorted, so that items with the same meaning are equal.
+    pub options: Vec<Choice>,
+    /// Empty if there is no note.
+    pub note: String,
+}
+
+impl Item {
+    /// Returns true if the item consists only of a recipe.
+    pub fn is_plain(&self) -> bool {
+        self.size.is_none() && self.options.is_empty() && self.note.is_empty()
+    }
+
+    /// Checks the limits that do not depend on the menu.
+    pub fn check(&self) -> Result<(), String> {
+        if self.options.len() > OPTIONS_MAX {
+            return Err(format!("an item has {} options: use at most {OPTIONS_MAX}", self.options.len()));
+        }
+        for (n, choice) in self.options.iter().enumerate() {
+            if self.options[..n].iter().any(|earlier| earlier.overlaps(choice)) {
+                return Err(format!("option {} is listed twice for the same part: use quantity instead", choice.id));
+            }
+        }
+        check_note(&self.note)
+    }
+
+    /// Returns the size and the options as text, such as `large, 2 x olives (left half)`.
+    pub fn describe_extras(&self) -> String {
+        describe_extras(self.size.as_ref(), &self.options)
+    }
+}
+
+/// Returns a size and options as text.
+pub fn describe_extras(size: Option<&OptionId>, options: &[Choice]) -> String {
+    let words: Vec<_> =
+        size.map(ToString::to_string).into_iter().chain(options.iter().map(Choice::to_string)).collect();
+    words.join(", ")
+}
+
+/// Refuses a note that is too long or contains control characters.
+pub fn check_note(note: &str) -> Result<(), String> {
+    let bytes = note.len() + note.matches(['"', '\\']).count();
+    if bytes > NOTE_BYTES_MAX {
+        return Err(format!("a note has {bytes} bytes in JSON: use at most {NOTE_BYTES_MAX}"));
+    }
+    crate::text::refuse_controls("note", note)
+}
+
+/// Checks the items and the note of an order, as far as that is possible without the menu.
+pub fn check_order(items: &[Item], note: &str) -> Result<(), String> {
+    items.iter().try_for_each(Item::check)?;
+    check_note(note)
+}
+
+/// Returns true if an order has no sizes, options or notes, so that earlier releases can make it.
+pub fn is_plain_order(items: &[Item], note: &str) -> bool {
+    note.is_empty() && items.iter().all(Item::is_plain)
+}
+
+pub fn list_recipes(items: &[Item]) -> Vec<RecipeId> {
+    items.iter().map(|item| item.recipe.clone()).collect()
+}
+
+impl From<RecipeId> for Item {
+    fn from(recipe: RecipeId) -> Self {
+        Self { recipe, size: None, options: Vec::new(), note: String::new() }
+    }
+}
+
+/// Parses a recipe ID.
+impl FromStr for Item {
+    type Err = BadId;
+    fn from_str(text: &str) -> Result<Self, BadId> {
+        text.parse::<RecipeId>().map(Self::from)
+    }
+}
+
+/// Omits the note, which may contain personal data.
+impl fmt::Display for Item {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.describe_extras().as_str() {
+            "" => write!(f, "{}", self.recipe),
+            extras => write!(f, "{} [{extras}]", self.recipe),
+        }
+    }
+}

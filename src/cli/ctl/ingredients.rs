@@ -1,0 +1,76 @@
+//! `brigade ctl ingredients`: shows the stock, and enters deliveries and counts.
+
+use clap::Subcommand;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::orders::escape;
+use super::table::table;
+use super::{Failure, Out, Session, items, span, text};
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum Ingredients {
+    /// List the ingredients with their levels and forecasts.
+    List,
+    /// Add a delivery to the stock.
+    Deliver {
+        /// Ingredient ID.
+        ingredient: String,
+        /// Amount, in the unit that the recipes use.
+        amount: u64,
+        /// Delivery ID; specify one to make retries idempotent. [default: random]
+        #[arg(long)]
+        id: Option<String>,
+    },
+    /// Set the stock to a counted amount.
+    Count {
+        /// Ingredient ID.
+        ingredient: String,
+        /// Amount in the whole kitchen, including the hoppers.
+        level: u64,
+        /// Warn below this amount. [default: unchanged, initially five portions]
+        #[arg(long)]
+        low: Option<u64>,
+    },
+    /// Stop counting an ingredient.
+    Forget {
+        /// Ingredient ID.
+        ingredient: String,
+    },
+}
+
+pub async fn run(session: &Session, action: Ingredients, out: Out<'_>) -> Result<(), Failure> {
+    let (method, ingredient, leaf, body) = match action {
+        Ingredients::List => return session.print(out, &session.client.get("/v1/ingredients").await?, list),
+        Ingredients::Deliver { ingredient, amount, id } => {
+            let id = id.unwrap_or_else(|| format!("ctl-{:016x}", rand::random::<u64>()));
+            (Method::POST, ingredient, "deliveries", json!({ "id": id, "amount": amount }))
+        }
+        Ingredients::Count { ingredient, level, low } => {
+            (Method::POST, ingredient, "count", json!({ "level": level, "low": low }))
+        }
+        Ingredients::Forget { ingredient } => (Method::DELETE, ingredient, "count", json!({})),
+    };
+    let answer = session.client.send(method, &format!("/v1/ingredients/{}/{leaf}", escape(&ingredient)), body).await?;
+    session.print(out, &answer, list)
+}
+
+fn list(answer: &Value) -> String {
+    let row = |i: &Value| {
+        let [id, level, reserved, low] = ["/id", "/level", "/reserved", "/low"].map(|field| text(i, field));
+        let hoppers = i["hoppers"].as_object().into_iter().flatten().map(|(device, level)| format!("{device}={level}"));
+        [
+            id,
+            level,
+            reserved,
+            low,
+            span(i, "/runs_out_in_ms"),
+            text(&hoppers.collect(), ""),
+            span(i, "/hoppers_empty_in_ms"),
+        ]
+    };
+    table(
+        ["INGREDIENT", "LEVEL", "RESERVED", "LOW", "RUNS OUT IN", "HOPPERS", "EMPTY IN"],
+        items(answer).iter().map(row),
+    )
+}

@@ -1,0 +1,37 @@
+//! Parses and prints the items of orders.
+
+use serde_json::{Number, Value, json};
+
+use super::text;
+
+/// Parses `RECIPE[,size=SIZE][,OPTION[/left|/right][=QUANTITY]]...[,note=TEXT]`. The kitchen validates the values.
+pub fn parse_item(argument: &str) -> Result<Value, String> {
+    let Some((recipe, _)) = argument.split_once(',') else { return Ok(argument.into()) };
+    let (fields, note) = argument.split_once(",note=").unwrap_or((argument, ""));
+    let (mut size, mut options) = (None, Vec::new());
+    for field in fields.split(',').skip(1) {
+        match field.strip_prefix("size=") {
+            Some(id) => size = Some(id),
+            None => options.push(parse_option(field)?),
+        }
+    }
+    Ok(json!({ "recipe": recipe, "size": size, "options": options, "note": note }))
+}
+
+fn parse_option(field: &str) -> Result<Value, String> {
+    let (name, quantity) = field.split_once('=').unwrap_or((field, "1"));
+    let (id, part) = name.split_once('/').unwrap_or((name, "whole"));
+    let quantity: Number =
+        quantity.parse().map_err(|_| format!("the quantity of {id} is not a number: write {id}=2"))?;
+    Ok(json!({ "id": id, "part": part, "quantity": quantity }))
+}
+
+/// Formats the items of an order on one line.
+pub fn describe_items(order: &Value) -> String {
+    let describe = |item: &Value| match serde_json::from_value::<crate::kitchen::Item>(item.clone()) {
+        Ok(parsed) if parsed.note.is_empty() => parsed.to_string(),
+        Ok(parsed) => format!("{parsed} {:?}", parsed.note),
+        Err(_) => text(item, ""),
+    };
+    super::items(order).iter().map(describe).collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,78 @@
+//! `brigade ctl menu`: shows the menu, and marks recipes, options and ingredients as sold out.
+
+use clap::{Args, Subcommand};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::table::table;
+use super::{Failure, Out, Session, items, text};
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum Menu {
+    /// Show the recipes with their options, allergens and availability.
+    Show,
+    /// Refuse new orders that need a recipe, option or ingredient.
+    #[command(visible_alias = "pause")]
+    SoldOut {
+        #[command(flatten)]
+        article: Article,
+        /// End time, such as 2026-07-28T18:00:00+02:00. [default: none]
+        #[arg(long, value_name = "TIME")]
+        until: Option<String>,
+    },
+    /// Remove a sold-out mark.
+    Available(Article),
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct Article {
+    /// Kind of article; sizes count as options.
+    #[arg(value_parser = ["recipe", "option", "ingredient"])]
+    kind: String,
+    /// ID of the article.
+    id: String,
+}
+
+pub async fn run(session: &Session, menu: Menu, out: Out<'_>) -> Result<(), Failure> {
+    let post = |path, body| session.client.send(Method::POST, path, body);
+    let answer = match menu {
+        Menu::Show => session.client.get("/v1/menu").await?,
+        Menu::SoldOut { article: Article { kind, id }, until } => {
+            post("/v1/menu/sold-out", json!({ "kind": kind, "id": id, "until": until })).await?
+        }
+        Menu::Available(Article { kind, id }) => post("/v1/menu/available", json!({ "kind": kind, "id": id })).await?,
+    };
+    session.print(out, &answer, describe)
+}
+
+pub fn describe(menu: &Value) -> String {
+    let row = |offer: &Value| {
+        let [sizes, options] = ["sizes", "options"].map(|field| list_choices(offer, field));
+        [
+            text(offer, "/recipe"),
+            describe_status(offer),
+            text(offer, "/left"),
+            text(offer, "/allergens"),
+            sizes,
+            options,
+        ]
+    };
+    table(["RECIPE", "STATUS", "LEFT", "ALLERGENS", "SIZES", "OPTIONS"], items(menu).iter().map(row))
+}
+
+fn describe_status(offer: &Value) -> String {
+    let Some(reason) = offer.get("sold_out") else { return "available".to_owned() };
+    let until = reason.get("until").map(|time| format!(" until {}", text(time, ""))).unwrap_or_default();
+    format!("sold out{until} ({} {})", text(reason, "/kind"), text(reason, "/id"))
+}
+
+fn list_choices(offer: &Value, field: &str) -> String {
+    let describe = |(id, choice): (&String, &Value)| {
+        if choice["sold_out"].is_null() || choice["sold_out"] == offer["sold_out"] {
+            id.clone()
+        } else {
+            format!("{id} (sold out)")
+        }
+    };
+    text(&offer[field].as_object().into_iter().flatten().map(describe).collect(), "")
+}
