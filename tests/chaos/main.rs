@@ -10,5 +10,6 @@ mod cuts;
 mod devices;
 mod harness;
 mod kills;
+mod menu;
 mod random;
 mod upgrade;

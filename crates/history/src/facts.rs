@@ -68,6 +68,8 @@ pub enum Step {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case")]
 pub enum Ask {
+    /// Changes or reads the availability of a recipe.
+    Menu { recipe: String, ask: crate::MenuAsk },
     /// Places an order (PUT).
     Place {
         /// ID chosen by the client.
@@ -95,9 +97,10 @@ pub enum Ask {
 }
 
 impl Ask {
-    /// Returns the ID of the order.
+    /// Returns the ID of the order, or of the recipe for a request about the menu.
     pub fn order(&self) -> &str {
         match self {
+            Self::Menu { recipe, .. } => recipe,
             Self::Place { order, .. } | Self::Show { order, .. } | Self::Cancel { order } | Self::Collect { order } => {
                 order
             }

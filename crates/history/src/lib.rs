@@ -5,6 +5,7 @@
 
 mod device;
 mod facts;
+mod menu;
 mod writer;
 
 pub use device::DeviceFact;
@@ -12,4 +13,5 @@ pub use facts::{
     Answer, Ask, BackendFact, BrokerDeed, BrokerFact, ClientFact, Fact, Fault, FaultFact, Outcome, ReplicaDeed,
     ReplicaFact, Step,
 };
+pub use menu::MenuAsk;
 pub use writer::Writer;

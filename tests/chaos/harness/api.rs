@@ -90,6 +90,10 @@ impl Api {
 
     async fn ask(&self, node: u64, ask: &Ask) -> Answer {
         let reply = match ask {
+            Ask::Menu { recipe, ask } => {
+                let (method, path, body) = crate::menu::build_request(recipe, ask);
+                self.send(method, node, &path, &body).await
+            }
             Ask::Place { order, items } => {
                 self.send(Method::PUT, node, &format!("/v1/orders/{order}"), &json!({ "items": items })).await
             }
@@ -130,6 +134,7 @@ fn meaning(ask: &Ask, reply: &Reply) -> Answer {
     let number = reply.body["number"].as_u64().unwrap_or(0);
     let status = reply.body["status"].as_str().unwrap_or_default().to_owned();
     match (reply.status, ask) {
+        (200, Ask::Menu { recipe, ask }) => crate::menu::read_answer(recipe, ask, &reply.body),
         (200 | 201, Ask::Place { .. }) => Answer::Placed { number, created: reply.status == 201 },
         (200, Ask::Show { .. }) => Answer::Shown { number, status },
         (200, Ask::Cancel { .. } | Ask::Collect { .. }) => Answer::Done,

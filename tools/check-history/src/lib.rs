@@ -11,7 +11,7 @@ mod read;
 mod testing;
 
 pub use brigade_history::{
-    Answer, Ask, BackendFact, BrokerDeed, BrokerFact, ClientFact, DeviceFact, Fact, Fault, FaultFact, Outcome,
+    Answer, Ask, BackendFact, BrokerDeed, BrokerFact, ClientFact, DeviceFact, Fact, Fault, FaultFact, MenuAsk, Outcome,
     ReplicaDeed, ReplicaFact, Step, Writer,
 };
 pub use check::{Judgement, Violation, judge};

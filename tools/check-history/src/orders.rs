@@ -28,9 +28,9 @@ impl Call<'_> {
         matches!(self.answer, None | Some(Answer::Unknown { .. }))
     }
 
-    /// Returns true if the call may change an order.
+    /// Returns true if the call may change an order or the menu.
     pub fn is_write(&self) -> bool {
-        !matches!(self.ask, Ask::Show { .. })
+        !matches!(self.ask, Ask::Show { .. } | Ask::Menu { ask: crate::MenuAsk::Show, .. })
     }
 
     /// Returns the line numbers of this call.
@@ -39,8 +39,13 @@ impl Call<'_> {
     }
 }
 
-/// Returns all calls, ordered by the time of the request.
+/// Returns all calls about orders, ordered by the time of the request.
 pub fn calls(history: &History) -> Vec<Call<'_>> {
+    list_all_calls(history).into_iter().filter(|call| !matches!(call.ask, Ask::Menu { .. })).collect()
+}
+
+/// Like `calls`, but includes those about the menu.
+pub(crate) fn list_all_calls(history: &History) -> Vec<Call<'_>> {
     let mut calls: Vec<Call<'_>> = Vec::new();
     let mut at: BTreeMap<u64, usize> = BTreeMap::new();
     for (line, fact) in history.clients() {

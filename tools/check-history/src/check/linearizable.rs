@@ -13,42 +13,54 @@ use crate::{Answer, Ask, Call, History, calls};
 /// Maximum number of calls per order. The search represents a set of calls as a bit mask of this size.
 const CALLS_MAX: usize = 128;
 
+/// The sequential specification of an object.
+pub(super) trait Model: Clone + Default + Eq + std::hash::Hash {
+    /// Returns the state after the call, or None if its answer is impossible.
+    fn follow_call(&self, call: &Call<'_>) -> Option<Self>;
+}
+
+impl Model for Order {
+    fn follow_call(&self, call: &Call<'_>) -> Option<Self> {
+        self.after(call.ask, call.answer)
+    }
+}
+
 /// Checks each order separately.
 pub(super) fn linearizable_orders(history: &History) -> Result<(), Violation> {
     let mut by_order: BTreeMap<&str, Vec<Call<'_>>> = BTreeMap::new();
     for call in calls(history).into_iter().filter(can_affect_result) {
         by_order.entry(call.ask.order()).or_default().push(call);
     }
-    by_order.iter().try_for_each(|(order, calls)| judge_order(order, calls))
+    by_order.iter().try_for_each(|(order, calls)| judge_calls::<Order>(&format!("order {order}"), calls))
 }
 
 /// Returns false for calls that can't affect the result: calls that were not applied, stale reads, and reads without a response.
-fn can_affect_result(call: &Call<'_>) -> bool {
+pub(super) fn can_affect_result(call: &Call<'_>) -> bool {
     let has_no_effect = matches!(call.answer, Some(Answer::NotApplied { .. }));
     let is_stale_read = matches!(call.ask, Ask::Show { stale: true, .. });
     !has_no_effect && !is_stale_read && (call.is_write() || !call.is_open())
 }
 
-fn judge_order(order: &str, calls: &[Call<'_>]) -> Result<(), Violation> {
+pub(super) fn judge_calls<M: Model>(object: &str, calls: &[Call<'_>]) -> Result<(), Violation> {
     if calls.len() > CALLS_MAX {
-        let why = format!("order {order} has {} calls; at most {CALLS_MAX} can be checked", calls.len());
+        let why = format!("{object} has {} calls; at most {CALLS_MAX} can be checked", calls.len());
         return Err(Violation::new(why, []));
     }
-    if Search::new(calls).finds_sequence() {
+    if Search::<M>::new(calls).finds_sequence() {
         return Ok(());
     }
-    let without_unneeded_reads = without_unneeded_reads(calls.to_vec());
-    let why = format!("no sequence of the calls for order {order} explains their responses");
+    let without_unneeded_reads = without_unneeded_reads::<M>(calls.to_vec());
+    let why = format!("no sequence of the calls for {object} explains their responses");
     Err(Violation::new(why, without_unneeded_reads.iter().flat_map(Call::lines)))
 }
 
 /// Minimises a counterexample by removing unneeded reads. Writes are kept, because other responses may depend on them.
-fn without_unneeded_reads(mut calls: Vec<Call<'_>>) -> Vec<Call<'_>> {
+fn without_unneeded_reads<M: Model>(mut calls: Vec<Call<'_>>) -> Vec<Call<'_>> {
     let mut at = 0;
     while at < calls.len() {
         let without: Vec<Call<'_>> =
             calls.iter().enumerate().filter(|(n, _)| *n != at).map(|(_, c)| c.clone()).collect();
-        let is_unneeded = !calls[at].is_write() && !Search::new(&without).finds_sequence();
+        let is_unneeded = !calls[at].is_write() && !Search::<M>::new(&without).finds_sequence();
         if is_unneeded {
             calls = without;
         } else {
@@ -58,28 +70,28 @@ fn without_unneeded_reads(mut calls: Vec<Call<'_>>) -> Vec<Call<'_>> {
     calls
 }
 
-struct Search<'a> {
+struct Search<'a, M> {
     calls: &'a [Call<'a>],
     /// Set of calls that the sequence must contain.
     needed: u128,
-    tried: HashSet<(u128, Order)>,
+    tried: HashSet<(u128, M)>,
 }
 
-impl<'a> Search<'a> {
+impl<'a, M: Model> Search<'a, M> {
     fn new(calls: &'a [Call<'a>]) -> Self {
         let needed = calls.iter().enumerate().filter(|(_, call)| !call.is_open());
         Self { calls, needed: needed.fold(0, |set, (at, _)| set | 1 << at), tried: HashSet::new() }
     }
 
     fn finds_sequence(&mut self) -> bool {
-        self.extend_sequence(0, &Order::default())
+        self.extend_sequence(0, &M::default())
     }
 
-    fn extend_sequence(&mut self, done: u128, order: &Order) -> bool {
+    fn extend_sequence(&mut self, done: u128, state: &M) -> bool {
         if done & self.needed == self.needed {
             return true;
         }
-        if !self.tried.insert((done, order.clone())) {
+        if !self.tried.insert((done, state.clone())) {
             return false;
         }
         let left = |at: &usize| done & (1 << at) == 0;
@@ -89,7 +101,7 @@ impl<'a> Search<'a> {
         let next: Vec<usize> = (0..self.calls.len()).filter(left).filter(may_be_next).collect();
         next.into_iter().any(|at| {
             let call = &self.calls[at];
-            order.after(call.ask, call.answer).is_some_and(|order| self.extend_sequence(done | 1 << at, &order))
+            state.follow_call(call).is_some_and(|state| self.extend_sequence(done | 1 << at, &state))
         })
     }
 }

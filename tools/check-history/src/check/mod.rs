@@ -6,6 +6,7 @@ mod ends;
 mod entries;
 mod executed;
 mod linearizable;
+mod menu;
 mod outcomes;
 mod refused;
 mod replicas;
@@ -74,6 +75,7 @@ const INVARIANTS: &[(&str, &str, Check)] = &[
     ("9-replicas-agree", "replicas at the same index have the same state", replicas::replicas_agree),
     ("10-fit-to-eat", "no READY order contains a burnt, dropped or rejected pizza", served::nothing_unfit_is_served),
     ("linearizable-orders", "the order API is linearizable for each order", linearizable::linearizable_orders),
+    ("linearizable-menu", "marks, stock and orders are linearizable for each recipe", menu::linearizable_menu),
 ];
 
 /// Checks every invariant.

@@ -101,7 +101,7 @@ impl Order {
                 let can_be = status.may_become(Status::Ready) || *status == Status::Collected;
                 can_be.then(|| self.with(Status::Collected))
             }
-            Ask::Place { .. } | Ask::Show { .. } => None,
+            Ask::Place { .. } | Ask::Show { .. } | Ask::Menu { .. } => None,
         }
     }
 
