@@ -10,6 +10,7 @@ use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::wishes;
 use crate::kitchen::limit::Line;
 use crate::tls::Dialer;
 
@@ -75,13 +76,17 @@ impl Client {
     /// Places orders, cycling through the menu. Returns the orders, or an error if any of them is not accepted.
     pub async fn place_orders(&self, orders: u32, pizzas: u32) -> Result<Vec<Placed>> {
         let menu = self.menu().await?;
+        for path in menu.iter().map(|id| format!("/v1/recipes/{id}")) {
+            let recipe = self.get(&path).await.context("no replica returned its menu")?;
+            self.put(&path, &wishes::add_options(recipe)).await?;
+        }
         let mut placed = Vec::new();
         let mut next = menu.iter().cycle();
         for n in 0..orders {
             let count = if pizzas == 0 { n % 4 + 1 } else { pizzas };
             let items: Vec<String> = (0..count).filter_map(|_| next.next().cloned()).collect();
             let order = Placed { id: format!("demo-{n}"), items };
-            self.place(&order).await?;
+            self.put(&format!("/v1/orders/{}", order.id), &wishes::build_order(n, &order.items)).await?;
             placed.push(order);
         }
         Ok(placed)
@@ -132,15 +137,20 @@ impl Client {
 
     /// Places an order, retrying until a replica accepts it.
     pub async fn place(&self, order: &Placed) -> Result<()> {
-        let body = json!({ "items": order.items });
+        self.put(&format!("/v1/orders/{}", order.id), &json!({ "items": order.items })).await
+    }
+
+    /// Sends a PUT request until a replica accepts it. A new kitchen may still have to raise its rules version.
+    async fn put(&self, path: &str, body: &Value) -> Result<()> {
         let limit = Instant::now() + TIMEOUT;
         let mut last = "no replica responded".to_owned();
         while Instant::now() < limit {
             for api in &self.apis {
-                match self.http.put(format!("{api}/v1/orders/{}", order.id)).json(&body).send().await {
+                match self.http.put(format!("{api}{path}")).json(body).send().await {
                     Ok(answer) if answer.status().is_success() => return Ok(()),
                     Ok(answer) if answer.status().is_client_error() => {
-                        bail!("order {} was refused: {}", order.id, answer.text().await.unwrap_or_default());
+                        last = answer.text().await.unwrap_or_default();
+                        anyhow::ensure!(last.contains(":rules-too-old"), "{path} was refused: {last}");
                     }
                     Ok(answer) => last = answer.status().to_string(),
                     Err(error) => last = error.to_string(),
@@ -148,7 +158,7 @@ impl Client {
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        bail!("order {} was not accepted within {} s: {last}", order.id, TIMEOUT.as_secs())
+        bail!("{path} was not accepted within {} s: {last}", TIMEOUT.as_secs())
     }
 
     /// Returns the IDs of all devices of a kind.

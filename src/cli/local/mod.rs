@@ -7,6 +7,7 @@ pub mod files;
 mod keys;
 pub mod processes;
 pub mod record;
+mod wishes;
 
 use std::time::Duration;
 

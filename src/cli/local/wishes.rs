@@ -1,0 +1,28 @@
+//! Gives the demo's recipes options and allergens, and lets some of its guests use them.
+
+use serde_json::{Value, json};
+
+/// Turns a recipe from `GET /v1/recipes/{id}` into a request that adds ingredients, allergens and options.
+pub fn add_options(mut recipe: Value) -> Value {
+    recipe.as_object_mut().map(|fields| (fields.remove("id"), fields.remove("version")));
+    recipe["allergens"] = json!(["gluten", "milk"]);
+    recipe["uses"] = json!({ "dough": 250, "mozzarella": 100 });
+    recipe["sizes"] = json!({ "large": { "title": "Large", "uses_pct": 150 } });
+    recipe["options"] = json!({
+        "anchovies": { "title": "Anchovies", "uses": { "anchovies": 30 }, "allergens": ["fish"] },
+        "cheese": { "title": "Extra cheese", "uses": { "mozzarella": 50 } },
+    });
+    recipe["params"] = json!({ "slices": 8 });
+    recipe
+}
+
+/// Returns the body of order number `n`. Every third order has a size, options and notes.
+pub fn build_order(n: u32, recipes: &[String]) -> Value {
+    let mut order = json!({ "items": recipes });
+    if n % 3 == 1 {
+        let options = json!([{ "id": "anchovies", "part": "left" }, { "id": "cheese", "quantity": 2 }]);
+        order["items"][0] = json!({ "recipe": recipes[0], "size": "large", "options": options, "note": "no basil" });
+        order["note"] = "with napkins, please".into();
+    }
+    order
+}
