@@ -44,6 +44,23 @@ fn without_user(text: &str) -> String {
     host.map_or_else(|| text.to_owned(), |host| format!("{scheme}://{host}{}", &rest[end..]))
 }
 
+/// Removes guests' names and notes from a list of orders. Notes may contain door codes or health data.
+pub fn redact_guests(orders: &str) -> String {
+    let mut orders = serde_json::from_str(orders).unwrap_or_default();
+    redact_guest_fields(&mut orders);
+    orders.to_string()
+}
+
+fn redact_guest_fields(value: &mut serde_json::Value) {
+    value.as_array_mut().into_iter().flatten().for_each(redact_guest_fields);
+    for (name, field) in value.as_object_mut().into_iter().flatten() {
+        match name.as_str() {
+            "note" | "guest_name" => *field = REDACTED.into(),
+            _ => redact_guest_fields(field),
+        }
+    }
+}
+
 /// Removes `token`, and everything that looks like an API token.
 pub fn text(text: &str, token: Option<&str>) -> String {
     let mut redacted = String::with_capacity(text.len());
@@ -62,6 +79,14 @@ pub fn text(text: &str, token: Option<&str>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn notes_are_removed_from_orders() {
+        assert_eq!(
+            redact_guests(r#"{"items":[{"id":"a","note":"code 1234"}]}"#),
+            r#"{"items":[{"id":"a","note":"(redacted)"}]}"#
+        );
+    }
 
     #[test]
     fn only_secrets_are_removed_from_configuration() {

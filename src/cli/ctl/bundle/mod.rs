@@ -133,6 +133,7 @@ async fn ask(client: &Client, url: &str) -> Replica {
     for (name, path) in REQUESTS {
         match client.read(url, &path.replace("AFTER", &after.to_string()), TIMEOUT).await {
             Ok(text) => {
+                let text = if name.starts_with("orders-") { blank::redact_guests(&text) } else { text };
                 replica.files.push((name.to_owned(), text));
                 if name == CLUSTER {
                     after = replica.cluster()["log"]["applied"].as_u64().unwrap_or(0).saturating_sub(RECENT_ENTRIES);
