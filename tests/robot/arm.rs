@@ -21,11 +21,12 @@ pub struct Record {
     moves_until: Instant,
     pub motions: u32,
     pub overlaps: u32,
+    pub stops: u32,
 }
 
 impl Arm {
     pub fn start() -> Self {
-        let record = Arc::new(Mutex::new(Record { moves_until: Instant::now(), motions: 0, overlaps: 0 }));
+        let record = Arc::new(Mutex::new(Record { moves_until: Instant::now(), motions: 0, overlaps: 0, stops: 0 }));
         let shared = record.clone();
         Self { address: serve_http(move |request, stream| move_arm(&shared, &request, stream)), record }
     }
@@ -51,6 +52,7 @@ impl Arm {
 fn move_arm(record: &Mutex<Record>, request: &Value, mut stream: TcpStream) {
     let (mut record, now) = (record.lock().unwrap(), Instant::now());
     if request["do"] == "stop" || request["do"] == "heat_off" {
+        record.stops += 1;
         record.moves_until = record.moves_until.min(now + BRAKING_TIME);
     } else {
         record.motions += 1;

@@ -64,8 +64,9 @@ async fn check_adapter(kind: &str, form: &str, more: &str, only: &[&str]) -> Rep
 fn create_hands(mut rig: Rig, arm: Option<Arm>) -> Hands {
     let sense = |lanes| Hand::Command(format!(r#"echo '{{"occupied": {lanes}}}' >{:?}"#, rig.path("sensor")));
     let (load, clear) = (sense("[0]"), sense("[]"));
-    let watch =
-        |arm: Arm| Hand::Call(Box::new(move || if arm.is_moving() { Err("moving".to_owned()) } else { Ok(()) }));
+    // An arm counts as moving until its first stop, because a task can be cancelled before its request is sent.
+    let may_move = |arm: &Arm| arm.is_moving() || arm.read_record().stops == 0;
+    let watch = |arm: Arm| Hand::Call(Box::new(move || if may_move(&arm) { Err("moving".to_owned()) } else { Ok(()) }));
     let power_cycle = Hand::Call(Box::new(move || {
         rig.restart_adapter();
         Ok(())

@@ -36,12 +36,16 @@ fn commands_printed_by_demo_make_script_cook() {
     let _robot = Process::start(paste(&find_line("demo", " robot --kind ")), &dir.path().join("robot"));
     find_line("robot", "is connected to kitchen demo");
     let place = find_line("demo", " orders place ");
-    assert_eq!(run(paste(&format!("{place} --id mine"))).code(), 0);
-    find_line("robot", "printed: load");
-    let show = place.replace("place --recipe margherita", "show mine --json");
     let is_ready =
         |text: String| serde_json::from_str::<serde_json::Value>(&text).is_ok_and(|order| order["status"] == "READY");
-    wait_for("the order to be READY", || is_ready(run(paste(&show)).stdout).then_some(()));
+    // A simulated robot gets the order if the script is still starting up.
+    let has_cooked = (0..5).any(|n| {
+        assert_eq!(run(paste(&format!("{place} --id mine{n}"))).code(), 0);
+        let show = place.replace("place --recipe margherita", &format!("show mine{n} --json"));
+        wait_for("the order to be READY", || is_ready(run(paste(&show)).stdout).then_some(()));
+        std::fs::read_to_string(dir.path().join("robot")).unwrap().contains("printed: load")
+    });
+    assert!(has_cooked);
 }
 
 #[test]

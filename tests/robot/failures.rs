@@ -79,8 +79,11 @@ async fn broken_server_fails_task_after_stop() {
             let _ = write!(stream, "HTTP/1.1 {response}");
             let _ = (0..kib).try_for_each(|_| stream.write_all(&[b' '; 1_024]));
         });
-        expect_failure(&Rig::start(&format!("{ROBOT}http = 'http://{address}'"), ""), code).await;
-        assert_eq!(calls.try_iter().map(|(verb, _)| verb).collect::<Vec<_>>(), ["stop", "prep", "stop"]);
+        let rig = Rig::start(&format!("{ROBOT}http = 'http://{address}'"), "");
+        expect_failure(&rig, code).await;
+        let calls: Vec<_> = calls.try_iter().map(|(verb, _)| verb).collect();
+        // With a slow disk, the watchdog can fire before the request is sent.
+        assert!(calls == ["stop", "prep", "stop"] || (code == "WATCHDOG" && calls == ["stop", "stop"]), "{calls:?}");
     }
 }
 

@@ -70,8 +70,12 @@ impl Controller {
         self.until("a matching state", |c| c.states.get(device).filter(|state| matches(state)).cloned()).await
     }
 
+    /// Also waits for a lease. A device without one may be reconnecting, and this controller sends each instruction only once.
     pub async fn wait_until_ready(&mut self, device: &str) -> State {
-        self.wait_for_state(device, |state| state.mode == Mode::Automatic && state.errors.is_empty()).await
+        self.wait_for_state(device, |state| {
+            state.fence.epoch.0 > 0 && state.mode == Mode::Automatic && state.errors.is_empty()
+        })
+        .await
     }
 
     /// Runs a task to its end, and acknowledges it.

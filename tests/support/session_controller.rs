@@ -9,7 +9,8 @@ use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 use brigade_net::clock;
 use brigade_protocol::*;
 
-const TIMEOUT: Duration = Duration::from_secs(15);
+/// Much longer than the 10 s that the adapter waits for a hung program.
+const TIMEOUT: Duration = Duration::from_secs(45);
 
 /// Counter for unique client IDs. Two clients with the same ID would disconnect each other.
 static NEXT: AtomicU32 = AtomicU32::new(0);
@@ -54,7 +55,7 @@ impl Controller {
 
     /// Processes messages until `find` returns a value. `what` completes the message "timed out waiting for …".
     pub async fn until<T>(&mut self, what: &str, find: impl Fn(&Self) -> Option<T>) -> T {
-        let deadline = clock::boottime_ms() + 15_000;
+        let deadline = clock::boottime_ms() + TIMEOUT.as_secs() * 1_000;
         loop {
             if let Some(found) = find(self) {
                 return found;
