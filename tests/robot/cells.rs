@@ -69,7 +69,7 @@ async fn hanging_bake_switches_heat_off_after_window() {
     let (rig, mut controller) = prepare_pizza("bake) sleep 120;;", 100).await;
     controller.run_action("arm", Action::Load).await;
     controller.until_task("oven1", "1.0.0-bake", TaskState::Failed).await;
-    assert!(rig.read_file("calls").contains("heat_off"));
+    controller.until("heat_off", |_| rig.read_file("calls").contains("heat_off").then_some(())).await;
     assert_eq!(controller.states["oven1"].errors[0].code, "OVERDUE");
     controller.run_action("arm2", Action::Discard).await;
     controller.wait_until_ready("oven1").await;
@@ -84,4 +84,14 @@ async fn lines_oven_stays_in_startup_until_first_message() {
     assert_eq!(controller.wait_for_state("oven1", |state| state.fence.epoch.0 > 0).await.mode, Mode::Startup);
     rig.write_file("go", "");
     controller.wait_until_ready("oven1").await;
+}
+
+#[tokio::test]
+async fn unconfirmed_bake_fails_before_window_ends_even_if_heat_off_fails() {
+    for (bake, code) in [("sleep 120", "UNCONFIRMED"), ("exit 1", "EXIT_1")] {
+        let (_rig, mut controller) = prepare_pizza(&format!("bake) {bake};; heat_off) exit 1;;"), 600_000).await;
+        controller.run_action("arm", Action::Load).await;
+        controller.until_task("oven1", "1.0.0-bake", TaskState::Failed).await;
+        assert_eq!(controller.states["oven1"].tasks[0].code, code);
+    }
 }

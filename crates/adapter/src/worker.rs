@@ -1,11 +1,11 @@
-//! Executes the tasks of one lane, one at a time. A task that does not succeed ends only once the machine has confirmed a safe state.
+//! Executes the tasks of one lane, one at a time. A robot's task that does not succeed ends only once the machine stands still.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use brigade_device::{DeviceEvent, End};
 use brigade_device_sim::sim::Deed;
-use brigade_protocol::{Action, DeviceKind, Lane, TaskStart, Verdict};
+use brigade_protocol::{Action, DeviceKind, Lane, Millis, TaskStart, Verdict};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -19,8 +19,11 @@ use crate::world::World;
 use crate::{Error, belt};
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// The kitchen waits this long, plus 1% of the baking time, before it assumes that a bake has ended.
+const CONFIRM_MS: Millis = 2_000;
 const CANCELLED: &str = "CANCELLED";
 const OVERDUE: &str = "OVERDUE";
+const UNCONFIRMED: &str = "UNCONFIRMED";
 const WATCHDOG: &str = "WATCHDOG";
 
 pub(crate) struct Worker<'a> {
@@ -63,18 +66,23 @@ impl Worker<'_> {
             () = cancel.cancelled() => Err(Failure::new(CANCELLED, "stopped on request")),
             failure = wait_for_deadline(&handover, started_at) => Err(failure),
             failure = belt::wait_for_standstill(self.panel) => Err(failure),
-            answer = self.perform_action(&handover, started_at) => answer,
+            answer = self.perform_action(&handover) => answer,
         };
-        let end = match answer {
-            Ok(message) => self.finish_task(&handover, &message),
+        match answer {
+            Ok(message) => self.report_end(&handover, self.finish_task(&handover, &message)),
             Err(failure) => self.abort_task(&handover, failure).await?,
-        };
-        handover.release_destination();
-        self.panel.events.lock().push(DeviceEvent::Ended { attempt: handover.task.attempt.clone(), end });
+        }
         Ok(())
     }
 
-    async fn perform_action(&self, handover: &Arc<Handover>, started_at: Instant) -> Answer {
+    fn report_end(&self, handover: &Handover, end: End) {
+        handover.release_destination();
+        self.panel.events.lock().push(DeviceEvent::Ended { attempt: handover.task.attempt.clone(), end });
+    }
+
+    async fn perform_action(&self, handover: &Arc<Handover>) -> Answer {
+        // Time spent waiting for an earlier `heat_off` does not count as baking.
+        let started_at = Instant::now();
         let request = Request::for_task(&self.panel.id, &handover.task);
         info!("Device {} is starting {}", self.panel.id, handover.task.attempt.id);
         handover.reserve_destination().await.map_err(|error| Failure::new("STATE_DIR", error.to_string()))?;
@@ -120,10 +128,10 @@ impl Worker<'_> {
         End::Finished { code: code.to_owned(), temp_dc: message.temp_dc.map(|dc| dc.round() as i32) }
     }
 
-    async fn abort_task(&self, handover: &Handover, failure: Failure) -> Result<End, Error> {
+    async fn abort_task(&self, handover: &Handover, failure: Failure) -> Result<(), Error> {
         warn!("Device {} did not finish {}: {failure}", self.panel.id, handover.task.attempt.id);
-        if handover.action == Action::Bake && failure.code == OVERDUE {
-            self.panel.lanes.lock().mark_overdue(self.lane);
+        if handover.action == Action::Bake {
+            return self.abort_bake(handover, failure).await;
         }
         self.driver.abandon_action().await;
         // A camera gets no further request that would reveal a hung program.
@@ -132,8 +140,17 @@ impl Worker<'_> {
         }
         self.secure_machine().await?;
         handover.record_failure(&failure);
-        let Failure { code, detail, .. } = failure;
-        Ok(if code == CANCELLED { End::Cancelled } else { End::Failed { code, detail } })
+        self.report_end(handover, describe_end(failure));
+        Ok(())
+    }
+
+    /// Reports the failure first. `heat_off` may never succeed, and the kitchen would meanwhile serve the pizza.
+    async fn abort_bake(&self, handover: &Handover, failure: Failure) -> Result<(), Error> {
+        if failure.code == OVERDUE {
+            self.panel.lanes.lock().mark_overdue(self.lane);
+        }
+        self.report_end(handover, describe_end(failure));
+        self.secure_machine().await
     }
 
     /// Stops a robot, or switches off the heat of a slot. Gives up only during shutdown.
@@ -156,11 +173,18 @@ impl Worker<'_> {
     }
 }
 
-/// The watchdog of rule 9. A bake is exempt until its pizza would burn.
+fn describe_end(Failure { code, detail, .. }: Failure) -> End {
+    if code == CANCELLED { End::Cancelled } else { End::Failed { code, detail } }
+}
+
+/// The watchdog of rule 9. A bake instead fails once its pizza would burn, or once the kitchen would assume that it has succeeded.
 async fn wait_for_deadline(handover: &Handover, started_at: Instant) -> Failure {
     let TaskStart { params, max_ms, .. } = &handover.task;
+    let (bake_ms, window_ms) = (params.ms.unwrap_or(0), params.window_ms.unwrap_or(0));
+    let confirm_ms = CONFIRM_MS + bake_ms / 100;
     let (code, ms) = match handover.action == Action::Bake {
-        true => (OVERDUE, params.ms.unwrap_or(0).saturating_add(params.window_ms.unwrap_or(0))),
+        true if confirm_ms < window_ms => (UNCONFIRMED, bake_ms.saturating_add(confirm_ms)),
+        true => (OVERDUE, bake_ms.saturating_add(window_ms)),
         false => (WATCHDOG, max_ms.unwrap_or(0)),
     };
     sleep(Duration::from_millis(ms).saturating_sub(started_at.elapsed())).await;
