@@ -115,7 +115,11 @@ impl Device for Adapter {
     }
 
     fn hold(&mut self, _now: Millis, held: bool) {
-        self.panel.is_held.send_replace(held);
+        self.panel.set_hold(held);
+    }
+
+    fn pauses_on_hold(&self) -> bool {
+        self.panel.is_paused()
     }
 
     fn on_overdue(&mut self, _now: Millis, lane: Lane) {

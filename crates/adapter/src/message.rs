@@ -86,6 +86,7 @@ pub(crate) struct Message {
     pub(crate) estop: Option<bool>,
     pub(crate) stopped: Option<bool>,
     pub(crate) hoppers: Option<Value>,
+    pub(crate) paused: Option<bool>,
     pub(crate) telem: Option<Map<String, Value>>,
 }
 

@@ -33,6 +33,7 @@ pub(crate) struct Panel {
 struct State {
     reported: Status,
     has_status: bool,
+    is_paused: bool,
     problems: BTreeMap<Problem, Fault>,
 }
 
@@ -62,6 +63,16 @@ impl Panel {
         self.needs_stop.send_replace(self.is_robot());
     }
 
+    /// Begins or ends a hold. The machine must confirm each pause again.
+    pub(crate) fn set_hold(&self, is_held: bool) {
+        self.state.lock().is_paused = false;
+        self.is_held.send_replace(is_held);
+    }
+
+    pub(crate) fn is_paused(&self) -> bool {
+        self.state.lock().is_paused
+    }
+
     pub(crate) fn apply_status(&self, message: &Message) -> Result<(), Failure> {
         let version = self.lanes.lock().version();
         self.apply_polled_status(message, version)
@@ -86,7 +97,8 @@ impl Panel {
     }
 
     fn apply_switches(&self, message: &Message) {
-        let reported = &mut self.state.lock().reported;
+        let State { reported, is_paused, .. } = &mut *self.state.lock();
+        *is_paused = message.paused.unwrap_or(*is_paused);
         reported.mode = message.mode.unwrap_or(reported.mode);
         reported.estop = message.estop.unwrap_or(reported.estop);
         if let Some(is_stopped) = message.stopped.filter(|_| !self.is_robot()) {

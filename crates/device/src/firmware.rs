@@ -31,6 +31,11 @@ pub trait Device: Send {
     /// Pauses all work that can be paused if `held` is true, and resumes it if `held` is false. Ovens keep heating.
     fn hold(&mut self, now: Millis, held: bool);
 
+    /// Returns false if the machine keeps moving during a hold. Its tasks are then reported as RUNNING instead of PAUSED.
+    fn pauses_on_hold(&self) -> bool {
+        true
+    }
+
     /// For ovens: called when a pizza has been in this slot for too long. Switch the heat off, or eject the pizza to the warm shelf.
     fn on_overdue(&mut self, now: Millis, lane: Lane);
 

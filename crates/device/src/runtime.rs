@@ -220,6 +220,7 @@ impl<D: Device> Runtime<D> {
         let now = clock::boottime_ms();
         let is_intact = self.options.wire.as_ref().is_none_or(|wire| wire.has_watchdog());
         self.session.set_watchdog(is_intact && !self.device.has_watchdog());
+        self.session.set_pausing(self.device.pauses_on_hold());
         let events = self.device.poll(now);
         let status = self.device.status(now);
         let outputs = self.session.observe(now, status, events);

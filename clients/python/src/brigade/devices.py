@@ -15,6 +15,7 @@ class Status(TypedDict, total=False):
     estop: bool
     stopped: bool
     hoppers: dict[str, int]
+    paused: bool
     telem: dict[str, float | bool | str]
 
 
@@ -30,7 +31,7 @@ class Device(ABC):
         return {}
 
     def hold(self, is_held: bool) -> None:
-        """Pauses or resumes the running action, without waiting. By default, the action continues."""
+        """Pauses or resumes the running action, without waiting. Confirm it with `paused` in `status`. By default, the action continues."""
 
 
 class Robot(Device):

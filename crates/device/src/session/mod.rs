@@ -50,6 +50,7 @@ pub struct Session {
     holding: Holding,
     overdue: Overdue,
     has_watchdog: bool,
+    pauses_on_hold: bool,
     malformed: u64,
     is_changed: bool,
     out: Vec<Output>,
@@ -78,6 +79,7 @@ impl Session {
             holding: Holding::default(),
             overdue,
             has_watchdog: true,
+            pauses_on_hold: true,
             malformed: 0,
             is_changed: false,
             out: Vec::new(),
@@ -231,6 +233,14 @@ impl Session {
         self.has_watchdog = is_on;
     }
 
+    /// Sets whether running tasks are reported as PAUSED during a hold, which is the default.
+    pub fn set_pausing(&mut self, pauses: bool) {
+        if std::mem::replace(&mut self.pauses_on_hold, pauses) != pauses && self.holding.is_held() {
+            self.tasks.pause(pauses);
+            self.is_changed = true;
+        }
+    }
+
     fn conn(&self, st: ConnState) -> Conn {
         Conn { boot: self.boot, n: self.connection, st }
     }
@@ -305,7 +315,7 @@ impl Session {
 
     fn hold_changed(&mut self, change: Option<bool>) {
         if let Some(is_held) = change {
-            self.tasks.pause(is_held);
+            self.tasks.pause(is_held && self.pauses_on_hold);
             self.out.push(Output::Hold(is_held));
             self.is_changed = true;
         }
