@@ -111,3 +111,15 @@ async fn cancelled_task_stays_open_until_stop_succeeds() {
     rig.write_file("machine.sh", "exit 0");
     controller.until_task("arm", "1.0.0-prep", TaskState::Cancelled).await;
 }
+
+#[tokio::test]
+async fn watchdog_leaves_time_to_brake_within_declared_limit() {
+    let rig = Rig::start(&format!("{ROBOT}exec = 'sleep 120; echo'\nstop = 'true'\nmax_ms = {{ discard = 200 }}"), "");
+    let mut controller = rig.connect_controller().await;
+    controller.until_known("arm").await;
+    assert_eq!(controller.facts["arm"].action(Action::Discard).unwrap().max_ms, 10_200);
+    for (name, max_ms, motion_ms) in [("default", None, 200), ("longer", Some(10_300), 300)] {
+        let line = controller.run_task("arm", TaskStart { max_ms, ..task(name, Action::Discard, 1) }).await;
+        assert_eq!(line.detail, format!("no answer within {motion_ms} ms"));
+    }
+}

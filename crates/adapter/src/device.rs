@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
+use crate::facts::limit_motion_ms;
 use crate::panel::Panel;
 use crate::worker::Work;
 
@@ -46,10 +47,11 @@ impl Adapter {
         self.queues.get(&lane).is_some_and(|queue| queue.try_send(work).is_ok())
     }
 
-    fn add_default_times(&self, mut task: TaskStart) -> TaskStart {
+    fn set_times(&self, mut task: TaskStart) -> TaskStart {
         if let Some(facts) = task.act.known().and_then(|action| self.panel.facts.action(action)) {
             task.params.ms.get_or_insert(facts.typ_ms);
-            task.max_ms.get_or_insert(facts.max_ms);
+            let max_ms = task.max_ms.unwrap_or(facts.max_ms);
+            task.max_ms = Some(limit_motion_ms(self.panel.facts.kind, facts.max_ms, max_ms));
         }
         task
     }
@@ -98,7 +100,7 @@ impl Device for Adapter {
         self.latest_tasks.insert(lane, (attempt.clone(), cancel.clone()));
         let preparing =
             (task.act.known() == Some(Action::Prep)).then(|| Hold { lane, pizza: Some(task.pizza.clone()) });
-        let task = Box::new(self.add_default_times(task.clone()));
+        let task = Box::new(self.set_times(task.clone()));
         // A task must start now or never, because its lease expires. It can't wait for a stop to succeed.
         if *self.panel.needs_stop.borrow()
             || !self.send_work(lane, Work::Task { task, started_at: Instant::now(), cancel })
