@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail, ensure};
-use brigade_adapter::{Cell, Machine, discover_kitchen, run_cell};
+use brigade_adapter::{Cell, Machine, discover_kitchen, run_cell, send_last_stop};
 use clap::ValueEnum;
 use serde_json::json;
 
@@ -16,7 +16,7 @@ const DEMO: &str = "demo";
 #[derive(clap::Args)]
 pub struct Args {
     /// Kind of machine
-    #[arg(long, required_unless_present = "file")]
+    #[arg(long, required_unless_present_any = ["file", "last_stop"])]
     kind: Option<Kind>,
     /// Device ID [default: the kind]
     #[arg(long, conflicts_with = "file")]
@@ -54,6 +54,9 @@ pub struct Args {
     /// Directory that records occupied lanes [default: ~/.local/state/brigade]
     #[arg(long, value_name = "DIR")]
     state_dir: Option<PathBuf>,
+    /// Stop the HTTP machine of a killed adapter
+    #[arg(long, hide = true)]
+    last_stop: bool,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -80,6 +83,9 @@ impl Kind {
 
 /// Runs the adapter until SIGTERM.
 pub async fn run(args: Args) -> ExitCode {
+    if args.last_stop {
+        return super::exit_code(send_last_stop().await.map_err(anyhow::Error::from));
+    }
     match args.build_cell() {
         Ok(cell) => super::exit_code(args.connect_cell(cell).await),
         Err(error) => {

@@ -119,6 +119,16 @@ async fn killed_adapter_without_successor_kills_script_and_runs_stop() {
 }
 
 #[tokio::test]
+async fn killed_adapter_without_successor_stops_http_machine() {
+    let arm = Arm::start();
+    let mut rig = Rig::start(&format!("{ROBOT}{}", arm.describe_form("http")), "");
+    start_motion(&mut rig.connect_controller().await, &arm, ENDLESS_MS).await;
+    let stops = arm.read_record().stops;
+    rig.process = None;
+    wait_for("the stop", || (arm.read_record().stops > stops).then_some(()));
+}
+
+#[tokio::test]
 async fn terminated_adapter_stops_machine_before_exit() {
     for form in FORMS {
         let arm = Arm::start();

@@ -27,6 +27,7 @@ use brigade_protocol::DeviceId;
 pub use cell::run_cell;
 pub use config::{Cell, Machine};
 pub use discovery::discover_kitchen;
+pub use driver::send_last_stop;
 
 /// Error starting or stopping the adapter.
 #[derive(Debug, thiserror::Error)]

@@ -5,6 +5,7 @@ mod exec;
 mod http;
 mod lines;
 mod output;
+mod sentinel;
 mod shell;
 mod status;
 
@@ -17,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::http::Http;
 use self::lines::Lines;
+pub use self::sentinel::send_last_stop;
 use self::shell::Shell;
 use crate::message::{Answer, CONTROL_MS, Failure, Message, Request};
 use crate::panel::Panel;
@@ -52,9 +54,9 @@ impl Driver {
         let shell = Shell::new(machine.dir.clone(), lock).map_err(Error::Shell)?;
         let default_stop = machine.exec.as_deref().filter(|_| panel.is_robot()).map(|exec| append_verb(exec, "stop"));
         let stop_command = machine.stop.clone().or(default_stop);
-        if let Some(command) = &stop_command {
-            let request = Request::for_control(&panel.id, "stop", panel.facts.lanes[0]);
-            shell.start_sentinel(command, &request).map_err(Error::Shell)?;
+        if panel.is_robot() {
+            sentinel::arrange_last_stop(&shell, &panel, stop_command.as_deref(), machine.http.as_deref())
+                .map_err(Error::Shell)?;
         }
         Ok(Self { form, shell, stop_command, status_command: machine.status.clone(), panel })
     }

@@ -14,7 +14,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::process::{Child, Command};
 
-use crate::message::{CONTROL_MS, Failure, Request};
+use crate::message::{CONTROL_MS, Failure};
 
 /// Time for a `--lines` program to stop its machine after its input has ended.
 pub(super) const GRACE: Duration = Duration::from_secs(2);
@@ -54,9 +54,9 @@ impl Shell {
         Ok(Self { dir: dir.unwrap_or_else(|| ".".into()), lock, sentinel_input: io::pipe()? })
     }
 
-    pub(super) fn start_sentinel(&self, stop: &str, request: &Request) -> io::Result<()> {
+    pub(super) fn start_sentinel(&self, stop: &str, variables: Vec<(String, String)>) -> io::Result<()> {
         let mut sentinel = self.build_command(SENTINEL);
-        sentinel.args(["sentinel", stop, &(CONTROL_MS / 1_000).to_string()]).envs(request.list_variables());
+        sentinel.args(["sentinel", stop, &(CONTROL_MS / 1_000).to_string()]).envs(variables);
         sentinel.stdin(self.sentinel_input.0.try_clone()?).stdout(Stdio::null()).stderr(self.lock.try_clone()?);
         sentinel.spawn().map(drop)
     }

@@ -1,0 +1,46 @@
+//! Stops a robot after its adapter has been killed. For an HTTP server, the sentinel runs this program again, so it needs no other tools.
+
+use std::str::FromStr;
+use std::sync::Arc;
+use std::{env, io};
+
+use super::Listener;
+use super::http::Http;
+use super::shell::Shell;
+use crate::Error;
+use crate::message::Request;
+use crate::panel::Panel;
+
+/// Without a `command` or a `url`, the robot has a `--lines` program, which stops it at the end of input.
+pub(super) fn arrange_last_stop(
+    shell: &Shell,
+    panel: &Panel,
+    command: Option<&str>,
+    url: Option<&str>,
+) -> io::Result<()> {
+    let mut variables = Request::for_control(&panel.id, "stop", panel.facts.lanes[0]).list_variables();
+    match (command, url) {
+        (Some(command), _) => shell.start_sentinel(command, variables),
+        (None, Some(url)) => {
+            // The URL may contain a password, so it must not be an argument.
+            variables.push(("DEVICE_URL".to_owned(), url.to_owned()));
+            variables.push(("DEVICE_ADAPTER".to_owned(), env::current_exe()?.display().to_string()));
+            shell.start_sentinel(r#""$DEVICE_ADAPTER" robot --last-stop"#, variables)
+        }
+        (None, None) => Ok(()),
+    }
+}
+
+/// Sends `stop` to the HTTP server in the sentinel's variables. This is `brigade robot --last-stop`.
+pub async fn send_last_stop() -> Result<(), Error> {
+    let (id, url) = (read_variable("DEVICE_ID")?, read_variable::<String>("DEVICE_URL")?);
+    let mut request = Request::for_control(&id, "stop", read_variable("DEVICE_LANE")?);
+    request.job = read_variable("DEVICE_JOB")?;
+    let listener: Listener = Arc::new(|_| Ok(()));
+    Http::new(&url)?.post_request(&request, &listener).await.map(drop).map_err(|_| Error::NotStopped(id))
+}
+
+fn read_variable<T: FromStr>(name: &str) -> Result<T, Error> {
+    let value = env::var(name).ok().and_then(|text| text.parse().ok());
+    value.ok_or_else(|| Error::Config(format!("{name} is missing or invalid: omit --last-stop, which is internal")))
+}
