@@ -176,7 +176,7 @@ impl Bench {
                     device.tasks.remove(attempt);
                     device.forgot = true;
                 }
-                Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) => {}
+                Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => {}
             }
         }
     }

@@ -64,7 +64,7 @@ impl World {
                 machine.tasks.remove(&attempt);
                 machine.is_changed = true;
             }
-            Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) => {
+            Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => {
                 machine.record_result(instruction.id, crate::kitchen::CommandResult::Done);
             }
         }

@@ -2,6 +2,7 @@
 
 mod arm;
 mod cells;
+mod clearing;
 mod conformance;
 mod demo;
 mod failures;

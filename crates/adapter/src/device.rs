@@ -1,7 +1,6 @@
 //! Presents a machine to the protocol session. It passes tasks to the workers, and must never wait for the machine.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use brigade_device::{Device, DeviceEvent, End, Session, Status};
@@ -12,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use crate::facts::limit_motion_ms;
+use crate::lanes::{Content, Source};
 use crate::panel::Panel;
 use crate::worker::Work;
 
@@ -28,7 +28,7 @@ pub(crate) struct Adapter {
     latest_tasks: BTreeMap<Lane, (Attempt, CancellationToken)>,
     first_step_at: Option<Millis>,
     logged_contact: Option<bool>,
-    logged_lanes: Vec<(Lane, PathBuf)>,
+    logged_lanes: Vec<Lane>,
 }
 
 impl Adapter {
@@ -72,8 +72,10 @@ impl Adapter {
 
     fn log_blocked_lanes(&mut self) {
         let (id, blocked) = (&self.panel.id, self.panel.lanes.lock().list_blocked());
-        for (lane, file) in blocked.iter().filter(|lane| !self.logged_lanes.contains(lane)) {
-            warn!("Device {id} may have a pizza in lane {lane}: empty the lane, then delete {}", file.display());
+        for lane in blocked.iter().filter(|lane| !self.logged_lanes.contains(lane)) {
+            warn!(
+                "Device {id} may have a pizza in lane {lane}: empty the lane, then answer its incident with lane-clear"
+            );
         }
         self.logged_lanes = blocked;
     }
@@ -129,6 +131,14 @@ impl Device for Adapter {
             cancel.cancel();
         }
         self.send_work(lane, Work::HeatOff);
+    }
+
+    fn on_lane_cleared(&mut self, _now: Millis, lane: Lane) {
+        let mut lanes = self.panel.lanes.lock();
+        if lanes.source == Source::Memory {
+            info!("Device {} was told that a person has emptied lane {lane}", self.panel.id);
+            lanes.set_content(lane, Content::Empty);
+        }
     }
 
     fn poll(&mut self, _now: Millis) -> Vec<DeviceEvent> {

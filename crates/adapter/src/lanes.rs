@@ -143,16 +143,12 @@ impl Lanes {
         self.places.iter().filter_map(describe).collect()
     }
 
-    /// Returns the lanes that stay occupied until a person deletes their files.
-    pub(crate) fn list_blocked(&self) -> Vec<(Lane, PathBuf)> {
+    /// Returns the lanes that stay occupied until a person clears them.
+    pub(crate) fn list_blocked(&self) -> Vec<Lane> {
         let is_blocked = |place: &Place| {
             self.source == Source::Memory && matches!(place.content, Content::Object | Content::Uncertain)
         };
-        self.places
-            .iter()
-            .filter(|(_, place)| is_blocked(place))
-            .map(|(lane, place)| (*lane, place.file.clone()))
-            .collect()
+        self.places.iter().filter(|(_, place)| is_blocked(place)).map(|(lane, _)| *lane).collect()
     }
 }
 

@@ -105,7 +105,7 @@ impl Link<'_> {
             lanes.apply_reading(Source::Simulation, places.get(&self.world.device).map_or(&[], Vec::as_slice));
         }
         // No person can take a simulated pizza out of a gripper.
-        for (lane, _) in lanes.list_blocked() {
+        for lane in lanes.list_blocked() {
             tracing::info!("Device {} discarded the simulated pizza in lane {lane}", self.panel.id);
             lanes.set_content(lane, Content::Empty);
             self.world.empty_gripper(lane);

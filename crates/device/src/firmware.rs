@@ -44,6 +44,11 @@ pub trait Device: Send {
         self.on_overdue(now, lane);
     }
 
+    /// Called when a person has emptied this lane. A device without a sensor must then report the lane as empty.
+    fn on_lane_cleared(&mut self, now: Millis, lane: Lane) {
+        let _ = (now, lane);
+    }
+
     /// Runs a self-test. Called only while no task is active.
     fn selftest(&mut self, now: Millis) {
         let _ = now;

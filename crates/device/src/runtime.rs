@@ -239,6 +239,7 @@ impl<D: Device> Runtime<D> {
                 Output::Hold(is_held) => self.device.hold(now, is_held),
                 Output::Overdue(lane) => self.device.on_overdue(now, lane),
                 Output::HeatOff(lane) => self.device.heat_off(now, lane),
+                Output::LaneCleared(lane) => self.device.on_lane_cleared(now, lane),
                 Output::Selftest => self.device.selftest(now),
                 Output::Brokers(brokers) => self.update_brokers(brokers),
                 Output::NextBroker => self.switch_broker(now),

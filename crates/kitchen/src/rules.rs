@@ -44,6 +44,8 @@ impl Rules {
     pub const PLAIN_REFUSALS: Self = Self(6);
     /// Items have options and notes, recipes have ingredients, and dishes can be sold out (`menu`).
     pub const MENU: Self = Self(6);
+    /// A device is told when a person has emptied one of its lanes.
+    pub const CLEARED_LANES: Self = Self(6);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(6);
 }

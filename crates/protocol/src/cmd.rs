@@ -47,6 +47,8 @@ pub enum Op {
     Ack(Attempt),
     /// Oven: switch off the heat in this slot, and end any bake in it.
     HeatOff(Lane),
+    /// A person has emptied this lane.
+    LaneClear(Lane),
     /// An operation that this protocol version does not define. The device refuses it.
     Unknown(String),
 }
@@ -65,6 +67,7 @@ impl Op {
             Self::Selftest => "selftest",
             Self::Ack(_) => "ack",
             Self::HeatOff(_) => "heat.off",
+            Self::LaneClear(_) => "lane.clear",
             Self::Unknown(name) => name,
         }
     }
@@ -257,6 +260,7 @@ impl TryFrom<Wire> for Cmd {
             "selftest" => Op::Selftest,
             "ack" => Op::Ack(task?.attempt),
             "heat.off" => Op::HeatOff(lane.ok_or("heat.off needs lane")?),
+            "lane.clear" => Op::LaneClear(lane.ok_or("lane.clear needs lane")?),
             _ => Op::Unknown(op),
         };
         Ok(Self { id, boot, epoch, idx, ttl_ms, op })
@@ -266,14 +270,19 @@ impl TryFrom<Wire> for Cmd {
 impl From<Cmd> for Wire {
     fn from(cmd: Cmd) -> Self {
         let op = cmd.op.name().to_owned();
-        let lane = if let Op::HeatOff(lane) = cmd.op { Some(lane) } else { None };
+        let lane = if let Op::HeatOff(lane) | Op::LaneClear(lane) = cmd.op { Some(lane) } else { None };
         let (task, config) = match cmd.op {
             Op::TaskStart(task) => (Some(task.into()), None),
             Op::TaskCancel(attempt) | Op::Ack(attempt) => (Some(WireTask::named(attempt)), None),
             Op::ConfigSet(setting) => (None, Some(setting)),
-            Op::Hold | Op::Resume | Op::StateGet | Op::FactsGet | Op::Selftest | Op::HeatOff(_) | Op::Unknown(_) => {
-                (None, None)
-            }
+            Op::Hold
+            | Op::Resume
+            | Op::StateGet
+            | Op::FactsGet
+            | Op::Selftest
+            | Op::HeatOff(_)
+            | Op::LaneClear(_)
+            | Op::Unknown(_) => (None, None),
         };
         Self { id: cmd.id, boot: cmd.boot, epoch: cmd.epoch, idx: cmd.idx, op, ttl_ms: cmd.ttl_ms, task, config, lane }
     }
@@ -292,6 +301,7 @@ impl Cmd {
             | Op::ConfigSet(_)
             | Op::Selftest
             | Op::HeatOff(_)
+            | Op::LaneClear(_)
             | Op::Unknown(_) => None,
         }
     }

@@ -73,7 +73,7 @@ fn is_due(kitchen: &Kitchen, instruction: &Instruction, epoch: Epoch, now: Milli
     match &instruction.op {
         Op::Start(task) => in_time && kitchen.attempt(task.attempt).is_some_and(|a| a.state == AttemptState::Planned),
         Op::Cancel(attempt) => in_time || kitchen.attempt(*attempt).is_some(),
-        Op::Acknowledge(_) | Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) => in_time,
+        Op::Acknowledge(_) | Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => in_time,
     }
 }
 
@@ -172,6 +172,7 @@ pub fn to_cmd(instruction: &Instruction, epoch: Epoch, ttl_ms: Millis) -> Cmd {
         Op::Acknowledge(attempt) => protocol::Op::Ack(to_attempt(*attempt)),
         Op::SelfTest => protocol::Op::Selftest,
         Op::HeatOff(lane) => protocol::Op::HeatOff(*lane),
+        Op::ClearLane(lane) => protocol::Op::LaneClear(*lane),
         Op::Hold => protocol::Op::Hold,
         Op::Resume => protocol::Op::Resume,
     };

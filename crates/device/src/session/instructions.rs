@@ -46,7 +46,7 @@ impl Session {
     /// Executes the operation and returns its result. Returns None for `state.get` and `facts.get`, which only publish messages.
     fn carry_out(&mut self, now: Millis, cmd: &Cmd) -> Option<CommandResult> {
         match &cmd.op {
-            Op::TaskStart(task) => Some(self.accept(now, cmd.id, task, cmd.ttl_ms)),
+            Op::TaskStart(task) => Some(self.accept(now, cmd, task)),
             Op::TaskCancel(attempt) => Some(self.cancel(now, cmd.id, attempt)),
             Op::Hold => Some(self.hold(true, cmd.idx)),
             Op::Resume => Some(self.hold(false, cmd.idx)),
@@ -59,6 +59,7 @@ impl Session {
             Op::Selftest => Some(self.selftest()),
             Op::Ack(attempt) => Some(self.acknowledge(now, attempt)),
             Op::HeatOff(lane) => Some(self.heat_off(now, *lane)),
+            Op::LaneClear(lane) => Some(self.clear_lane(cmd, *lane)),
             Op::Unknown(_) => Some(CommandResult::RejectedUnsupported),
         }
     }
@@ -88,7 +89,8 @@ impl Session {
         }
     }
 
-    fn accept(&mut self, now: Millis, id: InstructionId, task: &TaskStart, ttl_ms: Millis) -> CommandResult {
+    fn accept(&mut self, now: Millis, cmd: &Cmd, task: &TaskStart) -> CommandResult {
+        let Cmd { id, ttl_ms, .. } = *cmd;
         if self.tasks.is_known(id, &task.attempt) || self.memory.knows_attempt(&task.attempt) {
             return CommandResult::Duplicate;
         }
@@ -100,6 +102,8 @@ impl Session {
         let max_ms = task.max_ms.or_else(|| task.act.known().and_then(|act| Some(self.facts.action(act)?.max_ms)));
         let within_ms = task.start_within_ms.unwrap_or(ttl_ms);
         self.tasks.accept(now, id, task.clone(), within_ms, max_ms.unwrap_or(0));
+        let latest = self.latest_starts.entry(task.lane).or_default();
+        *latest = (cmd.epoch.incarnation(), cmd.idx).max(*latest);
         self.beat(now);
         CommandResult::Done
     }
@@ -225,6 +229,19 @@ impl Session {
         }
         self.tasks.end_bakes(now, lane);
         self.out.push(Output::HeatOff(lane));
+        CommandResult::Done
+    }
+
+    /// Rejects a late instruction, because the lane may contain another pizza by now.
+    fn clear_lane(&mut self, cmd: &Cmd, lane: Lane) -> CommandResult {
+        if !self.facts.lanes.contains(&lane) {
+            return CommandResult::RejectedInvalid;
+        }
+        let is_late = self.latest_starts.get(&lane).is_some_and(|latest| *latest >= (cmd.epoch.incarnation(), cmd.idx));
+        if is_late || self.tasks.is_busy(lane) {
+            return CommandResult::RejectedBusy;
+        }
+        self.out.push(Output::LaneCleared(lane));
         CommandResult::Done
     }
 

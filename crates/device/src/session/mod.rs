@@ -20,6 +20,8 @@ mod tests;
 pub use output::{Notice, Output};
 pub use shown::OpenTask;
 
+use std::collections::BTreeMap;
+
 use self::holding::Holding;
 use self::memory::Memory;
 use self::overdue::Overdue;
@@ -46,6 +48,8 @@ pub struct Session {
     status: Status,
     pulse: Pulse,
     tasks: Tasks,
+    /// The incarnation and the `idx` of the latest task that each lane has accepted.
+    latest_starts: BTreeMap<protocol::Lane, (u32, u64)>,
     memory: Memory,
     holding: Holding,
     overdue: Overdue,
@@ -75,6 +79,7 @@ impl Session {
             status,
             pulse,
             tasks,
+            latest_starts: BTreeMap::new(),
             memory: Memory::default(),
             holding: Holding::default(),
             overdue,
@@ -334,7 +339,9 @@ impl Session {
             self.out.push(Output::Overdue(lane));
         }
         self.start_ready_tasks(now);
-        if std::mem::take(&mut self.is_changed) {
+        // Reporting the old content of a cleared lane would raise its incident again.
+        let awaits_status = self.out.iter().any(|output| matches!(output, Output::LaneCleared(_)));
+        if !awaits_status && std::mem::take(&mut self.is_changed) {
             self.rev += 1;
             self.send(self.state());
         }

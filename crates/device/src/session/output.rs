@@ -17,6 +17,8 @@ pub enum Output {
     Overdue(Lane),
     /// Oven: switch off the heat of this slot. Its bake has ended.
     HeatOff(Lane),
+    /// A person has emptied this lane. Call `Session::observe` afterwards, which publishes the result.
+    LaneCleared(Lane),
     /// Run a self-test.
     Selftest,
     /// Brokers announced by the controller in charge.

@@ -1,6 +1,5 @@
 //! Raises and resolves incidents, and closes obsolete ones.
 
-use crate::Kitchen;
 use crate::command::Reply;
 use crate::event::Event;
 use crate::ids::{DeviceId, Millis, PizzaId};
@@ -9,6 +8,7 @@ use crate::order::OrderStatus;
 use crate::pizza::{Place, Spoiled};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
+use crate::{Kitchen, Op, Rules};
 
 /// Maximum number of closed incidents to retain.
 const CLOSED_MAX: usize = 200;
@@ -209,6 +209,10 @@ impl Kitchen {
     }
 
     fn person_cleared(&mut self, place: &Place) {
+        // A device without a sensor would otherwise report the same content again.
+        if self.rules() >= Rules::CLEARED_LANES && self.lane(place).is_some_and(|lane| lane.content.is_some()) {
+            self.instruct(&place.device, Op::ClearLane(place.lane), self.settings().start_within_ms);
+        }
         self.unblock(place);
         if let Some(lane) = self.devices.lane_mut(place) {
             lane.content = None;

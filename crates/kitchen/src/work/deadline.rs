@@ -78,6 +78,7 @@ impl Kitchen {
             | crate::Op::SelfTest
             | crate::Op::Hold
             | crate::Op::Resume
+            | crate::Op::ClearLane(_)
             | crate::Op::HeatOff(_) => true,
         }
     }

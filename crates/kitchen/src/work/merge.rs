@@ -86,7 +86,7 @@ impl Kitchen {
         let over = |op: &Op| match op {
             Op::Acknowledge(attempt) => !listed(attempt),
             Op::Cancel(attempt) => !self.attempts.contains(attempt) && !listed(attempt),
-            Op::Start(_) | Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) => false,
+            Op::Start(_) | Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => false,
         };
         let done: Vec<InstructionId> =
             self.outbox.iter().filter(|(_, i)| i.device == *id && over(&i.op)).map(|(n, _)| *n).collect();
@@ -137,7 +137,7 @@ impl Kitchen {
                 self.outbox.remove(&instruction);
                 self.quarantine(id, "its self-test was refused or failed");
             }
-            (Op::Hold | Op::Resume, _) | (Op::HeatOff(_), CommandResult::Done) => {
+            (Op::Hold | Op::Resume | Op::ClearLane(_), _) | (Op::HeatOff(_), CommandResult::Done) => {
                 self.outbox.remove(&instruction);
             }
             (Op::HeatOff(lane), _) => {

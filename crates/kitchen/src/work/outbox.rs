@@ -42,6 +42,8 @@ pub enum Op {
     Resume,
     /// Oven: switch off the heat of this slot, and end any bake that is running there. Since rules version 3.
     HeatOff(Lane),
+    /// A person has emptied this lane. Since rules version 6.
+    ClearLane(Lane),
 }
 
 /// A task to start.

@@ -196,6 +196,7 @@ impl ModelDevice {
                 self.end_bakes(*lane);
                 self.answer(instruction.id, CommandResult::Done);
             }
+            Op::ClearLane(_) => self.answer(instruction.id, CommandResult::RejectedUnsupported),
             Op::Hold => self.held = true,
             Op::Resume => self.held = false,
         }

@@ -229,7 +229,7 @@ impl FlawedDevice {
                 Output::Overdue(lane) => self.machine.on_overdue(self.now, lane),
                 Output::NextBroker if self.flaw == Flaw::NeverSwitchesBroker => {}
                 Output::NextBroker => self.leave(),
-                Output::Selftest | Output::Brokers(_) | Output::Notice(_) => {}
+                Output::Selftest | Output::LaneCleared(_) | Output::Brokers(_) | Output::Notice(_) => {}
             }
         }
     }

@@ -253,6 +253,7 @@ impl Simulation {
             Output::Hold(is_held) => machine.hold(now, is_held),
             Output::Overdue(lane) => machine.on_overdue(now, lane),
             Output::HeatOff(lane) => machine.heat_off(now, lane),
+            Output::LaneCleared(lane) => machine.on_lane_cleared(now, lane),
             Output::Selftest => machine.selftest(now),
             Output::Brokers(_) => {}
             Output::NextBroker => {
