@@ -6,6 +6,7 @@ mod clearing;
 mod conformance;
 mod demo;
 mod failures;
+mod firmware;
 mod interface;
 mod kills;
 mod menu;
