@@ -1,6 +1,7 @@
 //! Tests `brigade robot` as a process, with real programs and HTTP servers as machines.
 
 mod arm;
+mod belts;
 mod cells;
 mod clearing;
 mod conformance;

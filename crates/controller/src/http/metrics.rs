@@ -79,7 +79,8 @@ impl Page {
             promises,
         );
         let menu = kitchen.recipes().collect();
-        let limit = brigade_kitchen::limit::steady_rate(&menu, kitchen.line()).map_or(0, |r| r.milli_per_hour / 1_000);
+        let limit = brigade_kitchen::limit::steady_rate_with_belts(&menu, kitchen.line(), &kitchen.list_belts())
+            .map_or(0, |r| r.milli_per_hour / 1_000);
         self.gauge(
             "brigade_pizzas_per_hour",
             "Current production rate, measured over the last few pizzas.",

@@ -5,7 +5,7 @@
 //! m_k. The bound is the largest of these values and the longest single job. (Santos, Hunsucker and Deal, "Global lower bounds
 //! for flow shops with multiple processors", EJOR 80, 1995.)
 
-use crate::{Kitchen, Millis, PizzaState, Recipe};
+use crate::{Conveyor, Kitchen, Millis, PizzaState, Recipe};
 
 /// Number of waiting pizzas used as a sample of the whole queue.
 const MIX_MAX: usize = 64;
@@ -19,6 +19,27 @@ pub struct Line {
     pub slots: u32,
     /// After-oven robots.
     pub after: u32,
+}
+
+/// A conveyor oven that is up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Belt {
+    conveyor: Conveyor,
+    lanes: u32,
+}
+
+impl Belt {
+    /// Returns its share of `Line::slots`.
+    fn count_slots(&self) -> u32 {
+        self.conveyor.count_places().min(self.lanes)
+    }
+
+    /// Returns thousandths of a pizza per hour. Each pizza needs a lane, and occupies the entry for one transfer and the spacing.
+    fn compute_rate(&self, mix: &Mix) -> u64 {
+        let entry_ms = mix.pizzas * self.conveyor.spacing_ms + mix.transfer_ms;
+        let lane_ms = (mix.pizzas * self.conveyor.travel_ms + 2 * mix.transfer_ms) / u64::from(self.lanes.max(1));
+        mix.pizzas * 3_600_000_000 / entry_ms.max(lane_ms).max(1)
+    }
 }
 
 /// The stage that limits throughput.
@@ -64,6 +85,7 @@ pub struct Mix {
     prep_ms: Millis,
     bake_ms: Millis,
     finish_ms: Millis,
+    transfer_ms: Millis,
     longest_ms: Millis,
 }
 
@@ -79,6 +101,7 @@ impl Mix {
         self.prep_ms += others.prep_ms;
         self.bake_ms += others.bake_ms;
         self.finish_ms += others.finish_ms;
+        self.transfer_ms += others.transfer_ms;
         self.longest_ms = self.longest_ms.max(others.longest_ms);
     }
 
@@ -103,6 +126,7 @@ impl<'r> Extend<&'r Recipe> for Mix {
             self.prep_ms += recipe.prep_ms + recipe.transfer_ms;
             self.bake_ms += recipe.bake_ms + 2 * recipe.transfer_ms;
             self.finish_ms += recipe.transfer_ms + recipe.finish_ms;
+            self.transfer_ms += recipe.transfer_ms;
             self.longest_ms = self.longest_ms.max(recipe.work_ms());
         }
     }
@@ -119,9 +143,17 @@ impl<'r> FromIterator<&'r Recipe> for Mix {
 /// Returns the steady-state throughput for a mix of pizzas, which is that of the slowest stage. The throughput of a stage is its
 /// number of executors divided by the mean time per pizza. Returns None if there are no pizzas or if a stage has no executors.
 pub fn steady_rate(mix: &Mix, line: Line) -> Option<SteadyRate> {
+    steady_rate_with_belts(mix, line, &[])
+}
+
+/// Like `steady_rate`, for a line in which some of the slots belong to `belts`.
+pub fn steady_rate_with_belts(mix: &Mix, mut line: Line, belts: &[Belt]) -> Option<SteadyRate> {
+    line.slots = line.slots.saturating_sub(belts.iter().map(Belt::count_slots).sum());
+    let belt_rate: u64 = belts.iter().map(|belt| belt.compute_rate(mix)).sum();
     let rate = |line: Line| {
         let of = |(m, work, stage): (u32, Millis, Bottleneck)| {
-            (work > 0).then(|| (u64::from(m) * mix.pizzas * 3_600_000_000 / work, stage))
+            let on_belts = if stage == Bottleneck::Bake { belt_rate } else { 0 };
+            (work > 0).then(|| (u64::from(m) * mix.pizzas * 3_600_000_000 / work + on_belts, stage))
         };
         mix.stages(line).into_iter().filter_map(of).min_by_key(|(rate, _)| *rate)
     };
@@ -196,7 +228,13 @@ impl Kitchen {
         if mix.pizzas == 0 {
             mix = self.recipes().collect();
         }
-        steady_rate(&mix, self.line())
+        steady_rate_with_belts(&mix, self.line(), &self.list_belts())
+    }
+
+    /// Returns the conveyor ovens that are up.
+    pub fn list_belts(&self) -> Vec<Belt> {
+        let up = self.devices.values().filter(|device| device.is_up());
+        up.filter_map(|oven| Some(Belt { conveyor: oven.facts.conveyor?, lanes: oven.lanes.len() as u32 })).collect()
     }
 
     /// Returns the number of executors that are up at each stage.

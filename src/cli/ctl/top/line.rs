@@ -67,7 +67,7 @@ pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
     of_kind(screen, kind).flat_map(of).collect()
 }
 
-/// Returns a row for each oven slot. An occupied slot counts down until its pizza is baked, and then until it burns.
+/// Returns a row for each oven slot. An occupied slot counts down until its pizza is baked, and then until it burns or falls.
 pub fn ovens(screen: &Screen) -> Vec<Cell> {
     let pizzas = pizzas(screen);
     let of = |oven: &Value| {
@@ -76,7 +76,7 @@ pub fn ovens(screen: &Screen) -> Vec<Cell> {
             let name = name(oven, lane, many);
             let inside = lane["content"].as_str();
             let (what, tone) = match inside.and_then(|id| pizzas.get(id)) {
-                Some(pizza) => countdown(screen, pizza),
+                Some(pizza) => countdown(screen, oven, pizza),
                 None if oven["state"] == "IDLE" || oven["state"] == "BUSY" => (work(lane), Tone::Plain),
                 None => (format!("{} {}", text(oven, "/state"), work(lane)), tone(oven)),
             };
@@ -88,13 +88,14 @@ pub fn ovens(screen: &Screen) -> Vec<Cell> {
 }
 
 /// Formats a pizza's remaining time, for example `43.1.0 bakes 12s` while it is baking, and then `43.1.0 BURNS 20s` until it burns.
-fn countdown(screen: &Screen, pizza: &Value) -> Cell {
+fn countdown(screen: &Screen, oven: &Value, pizza: &Value) -> Cell {
+    let fate = if oven["conveyor"].is_object() { "FALLS" } else { "BURNS" };
     let id = text(pizza, "/id");
     let baked = pizza["baked_in_ms"].as_i64().filter(|_| pizza["state"] == "BAKING");
     match (baked, pizza["burns_in_ms"].as_i64()) {
         (Some(ms), _) if ms <= screen.age_ms => (format!("{id} baked"), Tone::Warning),
         (Some(_), _) => (format!("{id} bakes {}", remaining(screen, pizza, "/baked_in_ms")), Tone::Good),
-        (None, Some(_)) => (format!("{id} BURNS {}", remaining(screen, pizza, "/burns_in_ms")), Tone::Bad),
+        (None, Some(_)) => (format!("{id} {fate} {}", remaining(screen, pizza, "/burns_in_ms")), Tone::Bad),
         (None, None) => (format!("{id} {}", text(pizza, "/state")), Tone::Good),
     }
 }

@@ -93,3 +93,12 @@ fn faults_use_reverse_video_when_colours_are_disabled() {
     assert!(cells.iter().all(|cell| cell.fg == Color::Reset && cell.bg == Color::Reset));
     assert!(cells.iter().any(|cell| cell.modifier.contains(Modifier::REVERSED)), "the late order");
 }
+
+#[test]
+fn pizza_on_conveyor_falls_instead_of_burning() {
+    let mut screen = dinner();
+    for device in screen.seen.devices["items"].as_array_mut().unwrap() {
+        device["conveyor"] = serde_json::json!({ "travel_ms": 150_000, "spacing_ms": 45_000, "exit_ms": 45_000 });
+    }
+    assert!(print(&screen, (80, 24)).contains("40.1.0 FALLS 16s"));
+}

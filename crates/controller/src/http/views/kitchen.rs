@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use brigade_kitchen::limit::{Line, Mix, lower_bound, steady_rate};
+use brigade_kitchen::limit::{Belt, Line, Mix, lower_bound, steady_rate_with_belts};
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{HoldTarget, Kitchen, Millis, PizzaState, Recipe, RecipeId};
 
@@ -149,6 +149,7 @@ pub struct Backlog {
     queued: Vec<RecipeId>,
     recipes: BTreeMap<RecipeId, Recipe>,
     line: Line,
+    belts: Vec<Belt>,
     present_rate: u64,
 }
 
@@ -161,6 +162,7 @@ impl Backlog {
             queued: queued.collect(),
             recipes: recipes.collect(),
             line: kitchen.line(),
+            belts: kitchen.list_belts(),
             present_rate: kitchen.present_rate(now),
         }
     }
@@ -175,7 +177,7 @@ impl Backlog {
         if mix.pizzas() == 0 {
             mix = self.recipes.values().collect();
         }
-        let limit = steady_rate(&mix, self.line)?;
+        let limit = steady_rate_with_belts(&mix, self.line, &self.belts)?;
         let per_hour = |milli: u64| milli as f64 / 1_000.0;
         Some(RateView {
             pizzas_per_hour: per_hour(self.present_rate),
