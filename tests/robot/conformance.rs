@@ -25,6 +25,14 @@ async fn report_before_standstill_fails_conformance() {
 }
 
 #[tokio::test]
+async fn conveyor_refuses_other_belts_and_clusters() {
+    let belt =
+        "status = 'cat sensor'\nlanes = [0, 1]\nconveyor = { travel_ms = 9000, spacing_ms = 9000, exit_ms = 9000 }";
+    let report = check_adapter("oven", "http", belt, &["O4", "R2.12"]).await;
+    assert!(report.failed().is_empty() && report.skipped().is_empty(), "{}", describe_report(&report));
+}
+
+#[tokio::test]
 #[ignore = "takes minutes; `make adapter-test` runs it"]
 async fn adapter_of_each_kind_and_form_follows_every_rule() {
     let kinds =

@@ -1,10 +1,12 @@
-//! Checks that the device ignores forged and replayed messages (rule 12), and epochs that no controller can reach.
+//! Checks that the device ignores forged and replayed messages (rule 12), other clusters, and epochs that no controller can reach.
 
 use super::super::bench::Bench;
 use super::super::{Stop, expect, skip};
 use brigade_mqtt::{Publication, Qos};
 use brigade_protocol::signature::{SigningKey, sign};
-use brigade_protocol::{AllCmd, Cmd, EPOCH_MAX, Epoch, Leader, LeaderState, Leaf, Lease, Message, Op, Topic, ZoneOp};
+use brigade_protocol::{
+    AllCmd, ClusterId, Cmd, EPOCH_MAX, Epoch, Leader, LeaderState, Leaf, Lease, Message, Op, Topic, ZoneOp,
+};
 
 impl Bench {
     fn require_key(&self) -> Result<SigningKey, Stop> {
@@ -31,6 +33,14 @@ impl Bench {
         expect(fence <= self.epoch, || {
             (format!("a message {flaw} on {topic} to be ignored"), format!("fence.epoch {fence}"))
         })
+    }
+
+    /// Signs a payload in the name of `sender`, instead of the cluster that the device obeys.
+    fn sign_as_cluster(&mut self, sender: Option<ClusterId>, topic: &str, payload: &[u8]) -> Vec<u8> {
+        let state = self.seen.state.take();
+        let payload = self.sign_payload(topic, brigade_protocol::cluster::add_sender(payload, sender));
+        self.seen.state = state;
+        payload
     }
 
     /// Calls `send`, which signs one message with `counter` instead of the next counter.
@@ -88,6 +98,29 @@ pub(super) async fn resume_older_than_lease_is_ignored(bench: &mut Bench) -> Res
 pub(super) async fn facts_list_trusted_keys(bench: &mut Bench) -> Result<(), Stop> {
     let (key, listed) = (bench.require_key()?.public_key(), &bench.facts().controller_keys);
     expect(listed.contains(&key), || (format!("{key} in controller_keys"), format!("{} other keys", listed.len())))
+}
+
+pub(super) async fn messages_of_another_cluster_are_ignored(bench: &mut Bench) -> Result<(), Stop> {
+    let [.., (topic, cmd)] = bench.build_messages(bench.epoch);
+    let cmd = bench.sign_as_cluster(Some(ClusterId(1)), &topic, &cmd);
+    bench.publish_as(Publication::new(topic, cmd, Qos::AtLeastOnce));
+    bench.run_for(bench.quiet_ms()).await?;
+    if bench.fresh_state().await?.fence.cluster.is_none() {
+        return skip("the device does not report fence.cluster, which is optional");
+    }
+    let result = send_as_other_clusters(bench).await;
+    bench.next_epoch();
+    result
+}
+
+async fn send_as_other_clusters(bench: &mut Bench) -> Result<(), Stop> {
+    for (topic, payload) in bench.build_messages(Epoch(bench.epoch.0 + 1)) {
+        for (sender, flaw) in [(Some(ClusterId(2)), "from another cluster"), (None, "without a cluster ID")] {
+            let payload = bench.sign_as_cluster(sender, &topic, &payload);
+            bench.expect_ignored(&topic, payload, flaw).await?;
+        }
+    }
+    Ok(())
 }
 
 pub(super) async fn unreachable_epoch_is_ignored(bench: &mut Bench) -> Result<(), Stop> {

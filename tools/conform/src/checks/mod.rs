@@ -108,6 +108,7 @@ checks! {
     "R12.4" forgery::facts_list_trusted_keys;
     "O1" places::oven_reports_pizza_being_baked;
     "O3" places::occupied_slot_does_not_count_as_loaded;
+    "O4" places::bake_for_another_belt_is_rejected;
     "G1" places::gripper_reports_its_pizza;
     "M9" forms::recent_results_are_reported;
     "M12" forms::heartbeats_contain_current_rev;
@@ -133,6 +134,7 @@ checks! {
     "O2" places::rebooted_oven_reports_unknown_pizza;
     "G2" places::rebooted_gripper_reports_unknown_pizza;
     "R9.7" watchdog::occupied_slot_is_overdue_after_reboot;
+    "R2.12" forgery::messages_of_another_cluster_are_ignored;
     "R2.11" forgery::unreachable_epoch_is_ignored;
 }
 

@@ -87,3 +87,13 @@ async fn expect_unknown_pizza(bench: &mut Bench) -> Result<(), Stop> {
         ("pizza null after a reboot".to_owned(), format!("{holds:?}"))
     })
 }
+
+pub(super) async fn bake_for_another_belt_is_rejected(bench: &mut Bench) -> Result<(), Stop> {
+    let Some(belt) = bench.facts().conveyor else { return skip("this device is not a conveyor") };
+    for travel_ms in [None, Some(belt.travel_ms + 1)] {
+        let mut task = bench.task(belt.travel_ms);
+        task.params.travel_ms = travel_ms;
+        bench.expect_refusal(&task, brigade_protocol::CommandResult::RejectedInvalid).await?;
+    }
+    Ok(())
+}

@@ -15,15 +15,19 @@ use crate::support::{failures, judge, judge_signed, reasons, signing_key};
 
 /// Every kind of device, with the rules that must be skipped because they apply only to other kinds.
 const KINDS: [(&str, DeviceKind, &[&str]); 5] = [
-    ("before", DeviceKind::BeforeOven, &["O1", "O2", "O3", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
-    ("after", DeviceKind::AfterOven, &["G1", "G2", "O1", "O2", "O3", "R10.1", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
-    ("oven", DeviceKind::Oven, &["G1", "G2", "R10.1", "R9.1", "R9.2", "R9.3"]),
+    ("before", DeviceKind::BeforeOven, &["O1", "O2", "O3", "O4", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
+    (
+        "after",
+        DeviceKind::AfterOven,
+        &["G1", "G2", "O1", "O2", "O3", "O4", "R10.1", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"],
+    ),
+    ("oven", DeviceKind::Oven, &["G1", "G2", "O4", "R10.1", "R9.1", "R9.2", "R9.3"]),
     (
         "camera",
         DeviceKind::Camera,
-        &["G1", "G2", "O1", "O2", "O3", "R10.2", "R10.3", "R5.6", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"],
+        &["G1", "G2", "O1", "O2", "O3", "O4", "R10.2", "R10.3", "R5.6", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"],
     ),
-    ("human", DeviceKind::Human, &["O1", "O2", "O3", "R5.6", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
+    ("human", DeviceKind::Human, &["O1", "O2", "O3", "O4", "R5.6", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
 ];
 
 /// Starts a single simulated device.
@@ -106,8 +110,8 @@ async fn judge_robot() {
     });
     let reports = futures::future::join_all(judged).await;
     for (broker, report) in brokers.iter().zip(&reports) {
-        // The robot does not verify signatures.
-        assert_conforms(broker.name(), report, &[KINDS[0].2, &["R12.1", "R12.2", "R12.3", "R12.4"]].concat());
+        // The robot does not verify signatures or cluster IDs.
+        assert_conforms(broker.name(), report, &[KINDS[0].2, &["R2.12", "R12.1", "R12.2", "R12.3", "R12.4"]].concat());
     }
 }
 
