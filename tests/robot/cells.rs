@@ -95,3 +95,15 @@ async fn unconfirmed_bake_fails_before_window_ends_even_if_heat_off_fails() {
         assert_eq!(controller.states["oven1"].tasks[0].code, code);
     }
 }
+
+#[tokio::test]
+async fn bake_behind_failing_heat_off_fails() {
+    let cases = "bake) exit 1;; heat_off) until [ -e go ]; do sleep 0.02; done; exit 1;;";
+    let (rig, mut controller) = prepare_pizza(cases, 600_000).await;
+    controller.run_action("arm", Action::Load).await;
+    controller.until_task("oven1", "1.0.0-bake", TaskState::Failed).await;
+    controller.start("oven1", task("next", Action::Bake, 600_000));
+    controller.until_task("oven1", "1.0.0-next", TaskState::Running).await;
+    rig.write_file("go", "");
+    controller.until_task("oven1", "1.0.0-next", TaskState::Failed).await;
+}

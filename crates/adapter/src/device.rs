@@ -12,7 +12,7 @@ use tracing::{info, warn};
 
 use crate::facts::limit_motion_ms;
 use crate::lanes::{Content, Source};
-use crate::panel::Panel;
+use crate::panel::{Panel, Problem};
 use crate::worker::Work;
 
 /// A lane has at most one task. The remaining room is for repeated `heat.off` instructions, which can be dropped.
@@ -54,6 +54,16 @@ impl Adapter {
             task.max_ms = Some(limit_motion_ms(self.panel.facts.kind, facts.max_ms, max_ms));
         }
         task
+    }
+
+    /// A bake that waits behind a failing `heat_off` never reaches the oven. The session ignores the end of a task that has already ended.
+    fn fail_blocked_bakes(&mut self) {
+        let blocked = self.latest_tasks.extract_if(.., |lane, _| self.panel.has_problem(Problem::HeatOff(*lane)));
+        for (_, (attempt, cancel)) in blocked {
+            cancel.cancel();
+            let end = End::Failed { code: "UNREACHABLE".to_owned(), detail: "`heat_off` has failed".to_owned() };
+            self.panel.events.lock().push(DeviceEvent::Ended { attempt, end });
+        }
     }
 
     fn log_contact(&mut self, now: Millis, session: &Session) {
@@ -142,6 +152,7 @@ impl Device for Adapter {
     }
 
     fn poll(&mut self, _now: Millis) -> Vec<DeviceEvent> {
+        self.fail_blocked_bakes();
         std::mem::take(&mut self.panel.events.lock())
     }
 

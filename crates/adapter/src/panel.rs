@@ -129,6 +129,10 @@ impl Panel {
         }
     }
 
+    pub(crate) fn has_problem(&self, problem: Problem) -> bool {
+        self.state.lock().problems.contains_key(&problem)
+    }
+
     pub(crate) fn clear_problem(&self, problem: Problem) {
         if let Some(fault) = self.state.lock().problems.remove(&problem) {
             tracing::info!("Device {} has recovered from {}", self.id, fault.code);
