@@ -45,7 +45,8 @@ pub(super) async fn delayed_task_starts_within_orphan_ms(bench: &mut Bench) -> R
     // The lease lasts 0.5 steps. The task is due after 1 step, and may start until 1.5 steps have passed.
     let task = bench.send_task_with_one_lease(step_ms, step_ms / 2).await?;
     if bench.is_oven() {
-        bench.run_for(step_ms).await?;
+        // Load the slot as soon as the lease has ended, because the sensor needs time to notice.
+        bench.run_for(step_ms / 2).await?;
         bench.make_due().await?;
     }
     let expected =
