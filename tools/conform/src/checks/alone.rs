@@ -41,7 +41,9 @@ pub(super) async fn running_task_finishes_without_controller(bench: &mut Bench) 
 
 pub(super) async fn delayed_task_starts_within_orphan_ms(bench: &mut Bench) -> Result<(), Stop> {
     bench.require_quick_loading()?;
-    let step_ms = bench.set_step_length().await?;
+    // The steps are longer here, because a heartbeat and an instruction must travel within half a step.
+    let step_ms = bench.hb_ms().clamp(2 * STEP_MS, 5_000);
+    bench.set(step_ms, step_ms).await?;
     // The lease lasts 0.5 steps. The task is due after 1 step, and may start until 1.5 steps have passed.
     let task = bench.send_task_with_one_lease(step_ms, step_ms / 2).await?;
     if bench.is_oven() {
