@@ -13,7 +13,7 @@ ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long simulate chaos fleet power conform adapter-test api-test page monitoring mutants \
+	long simulate chaos fleet later power conform adapter-test api-test page monitoring mutants \
 	bench bench-schedule bench-system bench-archive \
 	release-build image deb compose-test kubernetes-test package-test \
 	examples example-opcua example-ros film
@@ -67,6 +67,9 @@ chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=2
 
 fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet -- --ignored --nocapture
+
+later: deps ## Measure how punctual orders for later are at 80% load, in simulation
+	$(TEST) --test later -- --ignored --nocapture
 
 power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
 	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --test power -- --nocapture every_acknowledged_order

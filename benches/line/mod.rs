@@ -153,7 +153,7 @@ impl Bench {
         let item = |n: u64| menu[((self.orders + n) % 4) as usize].parse().expect("the recipe names are valid IDs");
         let items = (0..1 + self.orders % 3).map(item).collect();
         let id = format!("order-{}", self.orders).parse().expect("an order number is part of a valid ID");
-        self.apply(Command::PlaceOrder(NewOrder { id, items, note: String::new(), priority: 0, promise_ms: None }));
+        self.apply(Command::PlaceOrder(NewOrder::new(id, items)));
     }
 
     /// Delivers new instructions from the outbox to the devices.

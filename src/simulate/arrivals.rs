@@ -8,7 +8,13 @@ use super::plan::{Arrival, BadPlan};
 
 /// Returns single-pizza orders that all arrive at the start, cycling through the menu.
 pub fn at_once(menu: &[Recipe], pizzas: usize, promise_ms: Option<Millis>) -> Vec<Arrival> {
-    let order = |n: usize| Arrival { at: 0, items: vec![menu[n % menu.len()].id.clone()], promise_ms, priority: 0 };
+    let order = |n: usize| Arrival {
+        at: 0,
+        items: vec![menu[n % menu.len()].id.clone()],
+        promise_ms,
+        priority: 0,
+        is_for_later: false,
+    };
     (0..pizzas).map(order).collect()
 }
 
@@ -69,7 +75,7 @@ pub fn at_rate(menu: &[Recipe], rate: Rate, seed: u64) -> Vec<Arrival> {
         if chance.unit() < now / most {
             let count = chance.between(1, rate.items_max);
             let items = (0..count).map(|_| menu[chance.between(0, menu.len() as u64 - 1) as usize].id.clone());
-            arrivals.push(Arrival { at, items: items.collect(), promise_ms: None, priority: 0 });
+            arrivals.push(Arrival { at, items: items.collect(), promise_ms: None, priority: 0, is_for_later: false });
         }
     }
 }
@@ -102,6 +108,7 @@ fn from_line(line: &str, menu: &[Recipe]) -> Result<Arrival, String> {
         known.ok_or_else(|| format!("{name:?} is not on the menu"))
     };
     Ok(Arrival {
+        is_for_later: false,
         at: seconds(at)?,
         items: items.split(',').map(recipe).collect::<Result<_, _>>()?,
         promise_ms: rest.first().map(|text| seconds(text)).transpose()?,

@@ -126,6 +126,8 @@ pub struct Arrival {
     pub promise_ms: Option<Millis>,
     /// Priority. Orders with a higher number go first.
     pub priority: i8,
+    /// True if the order should be ready at its promised time, and not before.
+    pub is_for_later: bool,
 }
 
 /// Device failure rates, repair time and inspection failure rate.

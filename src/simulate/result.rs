@@ -238,7 +238,13 @@ mod tests {
     #[test]
     fn lower_bound_includes_arrival_time_of_last_order() {
         let mut plan = Plan::new("2/4/2".parse().unwrap(), built_in_menu());
-        let order = |at| Arrival { at, items: vec!["funghi".parse().unwrap()], promise_ms: None, priority: 0 };
+        let order = |at| Arrival {
+            at,
+            items: vec!["funghi".parse().unwrap()],
+            promise_ms: None,
+            priority: 0,
+            is_for_later: false,
+        };
         plan.arrivals = vec![order(60_000), order(3_660_000)];
         let recipes = plan.menu.iter().map(|r| (&r.id, r)).collect();
         let funghi = plan.menu.iter().find(|r| r.id.as_str() == "funghi").unwrap();

@@ -234,13 +234,10 @@ impl<'a> Simulation<'a> {
         self.orders_to_come -= 1;
         let arrival = &self.plan.arrivals[n];
         let id = format!("order-{n}").parse().expect("an order number is part of a valid ID");
-        let new = NewOrder {
-            id,
-            items: arrival.items.iter().cloned().map(Into::into).collect(),
-            note: String::new(),
-            priority: arrival.priority,
-            promise_ms: arrival.promise_ms,
-        };
+        let ready_wall = arrival.promise_ms.filter(|_| arrival.is_for_later).map(|ms| self.now + ms);
+        let promise_ms = arrival.promise_ms.filter(|_| !arrival.is_for_later);
+        let items = arrival.items.iter().cloned().map(Into::into).collect();
+        let new = NewOrder { priority: arrival.priority, promise_ms, ready_wall, ..NewOrder::new(id, items) };
         let order = new.id.clone();
         let reply = self.apply(Command::PlaceOrder(new));
         self.tally.placed(order, arrival, self.now, &reply, &self.kitchen);

@@ -27,6 +27,8 @@ RULES = {
     "decide_incident": "a place is required for on_device, and not permitted otherwise",
     "place_order": "the settings limit the number of pizzas in an order",
     "place_order_by_key": "the settings limit the number of pizzas in an order",
+    "change_order": "the settings limit the number of pizzas in an order",
+    "quote_order": "ready_at must be in the next 30 days, and excludes promise_ms",
     "register_kitchen": "urls are required in poll mode",
     "exchange": "the numbers of the outcomes start at `first` and have no gaps",
     "heed_backend": "as_of must not be in the future, and v must be 1",

@@ -29,7 +29,7 @@ pub fn read_answer(id: &str, ask: &MenuAsk, menu: &Value) -> Answer {
         Some(offer) if offer["sold_out"]["marked"] == true => ("MARKED", 0),
         Some(offer) => offer["left"].as_u64().map_or(("UNLIMITED", 0), |left| ("COUNTED", left)),
     };
-    Answer::Shown { number, status: status.to_owned() }
+    Answer::Shown { number, status: status.to_owned(), items: Vec::new() }
 }
 
 fn call_until_answered(kitchen: &TestKitchen, ask: &Ask) {

@@ -52,7 +52,7 @@ static KITCHEN: LazyLock<Vec<Row>> = LazyLock::new(|| {
     for n in 0..3 {
         let (id, items) =
             (format!("o{n}").parse().expect("the ID is valid"), vec!["margherita".parse().expect("the ID is valid")]);
-        commands.push(Command::PlaceOrder(NewOrder { id, items, note: String::new(), priority: 0, promise_ms: None }));
+        commands.push(Command::PlaceOrder(NewOrder::new(id, items)));
     }
     let (id, hash) =
         ("t1".parse().expect("the ID is valid"), "0f".repeat(32).try_into().expect("the hash has 64 digits"));

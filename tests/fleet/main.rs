@@ -4,6 +4,7 @@
 //! Every order must be closed once, and every pizza must be packed in exactly one kitchen. The checks don't rely on the controllers: clients
 //! record the accepted orders, the backend's history shows the assignments, and the devices' own records show where each pizza was packed.
 
+mod changes;
 mod fleet;
 mod killed;
 #[allow(dead_code, reason = "shared with the tests of the backend")]

@@ -20,7 +20,9 @@ use crate::support::{Kitchen, ask, sources};
 /// Returns a valid request body for a route.
 pub fn body(method: &str, path: &str, settings: &Value) -> Value {
     match path {
-        "/v1/orders" | "/v1/orders/{id}" if method != "DELETE" => json!({ "items": ["margherita"] }),
+        "/v1/orders" | "/v1/orders/{id}" | "/v1/orders/{id}/items" if method != "DELETE" => {
+            json!({ "items": ["margherita"] })
+        }
         "/v1/menu/sold-out" | "/v1/menu/available" => json!({ "kind": "recipe", "id": "7" }),
         "/v1/ingredients/{id}/count" => json!({ "level": 7 }),
         "/v1/ingredients/{id}/deliveries" => json!({ "id": "7", "amount": 7 }),
@@ -94,7 +96,9 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         let new: Vec<&Value> =
             page["items"].as_array().unwrap().iter().take_while(|r| r["number"].as_u64() > Some(known)).collect();
         // Backend exchanges are audited only if they assign orders, and this one assigns none.
-        let is_read = method == "GET" || ["/v1/quotes", "/v1/backend/exchange"].contains(&path);
+        // A pizza's cancellation is recorded under its order, and this pizza has none.
+        let is_read =
+            method == "GET" || ["/v1/quotes", "/v1/backend/exchange", "/v1/pizzas/{id}/cancellation"].contains(&path);
         assert_eq!(new.is_empty(), is_read, "{method} {path}: {new:?} for {answer}");
         let Some(first) = new.last() else { continue };
         let operation = match &*operations[&(method.to_owned(), path.to_owned())] {

@@ -11,12 +11,15 @@ use tower::ServiceExt;
 use crate::support::{Kitchen, sources};
 
 const METHODS: [&str; 7] = ["GET", "PUT", "POST", "DELETE", "PATCH", "HEAD", "OPTIONS"];
-const PATHS: [&str; 28] = [
+const PATHS: [&str; 31] = [
     "/v1/orders",
     "/v1/orders/{}",
     "/v1/orders/{}/history",
     "/v1/orders/{}/cancellation",
     "/v1/orders/{}/collection",
+    "/v1/orders/{}/collection/undo",
+    "/v1/orders/{}/items",
+    "/v1/pizzas/{}/cancellation",
     "/v1/pizzas/{}",
     "/v1/devices",
     "/v1/devices/{}",

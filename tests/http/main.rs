@@ -14,6 +14,7 @@ mod fuzz;
 mod holds;
 mod kitchen;
 mod menu;
+mod order_changes;
 mod orders;
 mod origins;
 mod page;

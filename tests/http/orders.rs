@@ -131,15 +131,9 @@ async fn order_stays_readable_during_archiving() {
     let router = Api::router(sources(&node, &CancellationToken::new()));
     for round in 0..10 {
         let ids: Vec<String> = (0..64).map(|n| format!("r{round}-{n}")).collect();
-        let orders = ids.iter().map(|id| {
-            Command::PlaceOrder(NewOrder {
-                id: id.parse().unwrap(),
-                items: vec!["margherita".parse().unwrap()],
-                note: String::new(),
-                priority: 0,
-                promise_ms: None,
-            })
-        });
+        let orders = ids
+            .iter()
+            .map(|id| Command::PlaceOrder(NewOrder::new(id.parse().unwrap(), vec!["margherita".parse().unwrap()])));
         join_all(orders.map(|order| node.propose(order, None))).await;
         // Cancel all orders at the same time, so that they are applied in one batch. The first orders are removed from memory long before the
         // batch is written to disk.

@@ -158,9 +158,10 @@ async fn shop_sees_and_changes_only_its_own_orders() {
         for hidden in [path.clone(), format!("{path}/history"), format!("{pizza}/explanation"), pizza] {
             assert_eq!(thief.ask("GET", &hidden, Value::Null).await.status, StatusCode::NOT_FOUND, "{hidden}");
         }
-        for action in ["cancellation", "collection"] {
+        for action in ["cancellation", "collection", "collection/undo"] {
             thief.post(&format!("{path}/{action}"), json!({ "actor": "shop" })).await.problem(404, "unknown-order");
         }
+        thief.ask("PUT", &format!("{path}/items"), order.clone()).await.problem(404, "unknown-order");
         thief.ask("PUT", &path, order.clone()).await.problem(422, "idempotency-key-reused");
         assert_eq!(thief.read("/v1/orders").await["items"].as_array().unwrap().len(), 1);
         site.root.ask("DELETE", &path, Value::Null).await.expect(StatusCode::OK);

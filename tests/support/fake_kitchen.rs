@@ -141,7 +141,7 @@ impl FakeKitchen {
             }
         }
         let reason = (status == Progress::Returned).then(|| "out of order".to_owned());
-        self.report_news(News::Order { order: order.clone(), assignment, status, reason });
+        self.report_news(News::Order { order: order.clone(), assignment, status, reason, change: None });
     }
 
     pub fn report_news(&mut self, news: News) {

@@ -123,7 +123,13 @@ async fn record_news(
 ) -> Result<(), Error> {
     let kitchen = absorbed.row.registration.id.clone();
     match news {
-        News::Order { order, assignment, status, reason } => {
+        News::Order { order, assignment, change: Some(report), .. } => {
+            if super::amendment::record_items(connection, &kitchen, (order, *assignment), report, wall).await? {
+                absorbed.changed.insert(order.clone());
+            }
+            Ok(())
+        }
+        News::Order { order, assignment, status, reason, change: None } => {
             let reason = reason.as_deref().map(|reason| make_printable(reason, REASON_MAX));
             let heard = (order, *assignment, *status, reason.as_deref());
             record_progress(connection, absorbed, &kitchen, heard, wall).await

@@ -62,6 +62,7 @@ struct Content {
     assigned: BTreeSet<Held>,
     revoked: BTreeSet<Held>,
     cancelled: BTreeSet<Held>,
+    changed: BTreeSet<(Id, u64)>,
     configuration: u64,
 }
 
@@ -147,6 +148,7 @@ impl Backend {
             assignments: limit_size(new.map(|row| assignment(row, wall))),
             revoked: self.revoked(kitchen, &own, &held, &absorbed.mentioned).await?,
             cancellations: cancelled.map(cancellation).collect(),
+            changes: own.iter().filter_map(OrderRow::find_pending_change).collect(),
             configuration: self.configuration_for(kitchen, request.configuration).await?,
         })
     }
@@ -203,6 +205,7 @@ impl Content {
             assigned: answer.assignments.iter().map(|a| held(&a.order, a.assignment)).collect(),
             revoked: answer.revoked.iter().cloned().collect(),
             cancelled: answer.cancellations.iter().map(|c| held(&c.order, c.assignment)).collect(),
+            changed: answer.changes.iter().map(|c| (c.order.clone(), c.number)).collect(),
             configuration: answer.configuration.as_ref().map_or(0, |c| c.version),
         }
     }
@@ -219,7 +222,9 @@ fn assignment(row: &OrderRow, wall: u64) -> Assignment {
         items: row.body.items.clone(),
         note: row.body.note.clone(),
         priority: row.body.priority,
-        promise_ms: (row.placed_wall + row.body.promise_ms).saturating_sub(wall),
+        promise_ms: row.due_wall().saturating_sub(wall),
+        ticket: row.body.ticket(),
+        ready_wall: row.body.ready_wall(),
     }
 }
 

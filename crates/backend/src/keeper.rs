@@ -115,7 +115,7 @@ impl Backend {
 
     async fn move_order(&self, row: &OrderRow, from: &Id, beat: u64) -> Result<(), Error> {
         // If no other kitchen can take the order, it stays where it is, in case its kitchen reconnects.
-        let Ok(choice) = self.choose(&row.body, self.promise_ms(row), Some(from), false) else { return Ok(()) };
+        let Ok(choice) = self.choose_again(row, Some(from)).await else { return Ok(()) };
         let to = choice.kitchen.clone();
         let what = format!("moved from {from}: its lease expired");
         let note = Note { what, why: Some(choice.why), ..Note::default() };
@@ -133,16 +133,12 @@ impl Backend {
         for row in self.store().orders_in(State::Waiting, WAITING_MAX).await? {
             let is_fresh = self.now().wall.saturating_sub(row.changed_wall) < REOFFER_MS;
             let returned_by = row.returned_by.as_ref().filter(|_| is_fresh);
-            let Ok(choice) = self.choose(&row.body, self.promise_ms(&row), returned_by, false) else { continue };
+            let Ok(choice) = self.choose_again(&row, returned_by).await else { continue };
             let what = format!("assigned to {}", choice.kitchen);
             let note = Note { what, why: Some(choice.why), ..Note::default() };
             self.change(&row.id, None, Input::Assign(choice.kitchen), note).await?;
         }
         Ok(())
-    }
-
-    fn promise_ms(&self, row: &OrderRow) -> u64 {
-        (row.placed_wall + row.body.promise_ms).saturating_sub(self.now().wall)
     }
 
     /// Applies the policy for started orders in unreachable kitchens: they wait for an operator's decision, or fail after

@@ -14,13 +14,16 @@
 
 mod absorb;
 mod access;
+mod amendment;
 pub mod api;
 pub mod configuration;
 mod directory;
 mod exchange;
 pub mod explain;
+mod identity;
 mod input;
 mod keeper;
+mod later;
 pub mod new_order;
 mod offers;
 mod options;
@@ -75,6 +78,8 @@ struct Inner {
     sent: Mutex<HashMap<Id, SentInstructions>>,
     /// Wakes the keeper before its next scheduled round.
     keeper: Notify,
+    /// Held from the check for room until an order for later is stored.
+    booking: tokio::sync::Mutex<()>,
     streams: Arc<Semaphore>,
     limits: access::Limits,
     /// Cancelling this token ends all waiting requests and tasks.
@@ -99,6 +104,7 @@ impl Backend {
             signals: ChangeSignals::default(),
             sent: Mutex::default(),
             keeper: Notify::new(),
+            booking: Default::default(),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stop,
         }));

@@ -4,6 +4,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_protocol::{Item, Millis, item};
+use brigade_types::Ticket;
+use brigade_web::Timestamp;
 
 /// Maximum number of pizzas in one order.
 pub const ITEMS_MAX: usize = 100;
@@ -32,6 +34,21 @@ pub struct NewOrder {
     /// Location of the client, used to choose a kitchen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
+    /// Makes this an order for later: the time at which it should be ready in the kitchen, at most 30 days ahead. Excludes `promise_ms`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ready_at: Option<Timestamp>,
+    /// Short number that staff call out, such as `7`. It need not be unique.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 16)]
+    pub display_number: String,
+    /// Name of the guest.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 100)]
+    pub guest_name: String,
+    /// The shop's own name for the order, in any format, such as `Shop/0042`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 255)]
+    pub reference: String,
 }
 
 /// A geographic location, in degrees.
@@ -53,13 +70,33 @@ fn half_an_hour() -> Millis {
 impl NewOrder {
     /// Describes the first value that is out of range, if any.
     pub fn fault(&self) -> Option<String> {
-        if self.items.is_empty() || self.items.len() > ITEMS_MAX {
-            return Some(format!("items has {} recipes: use 1 to {ITEMS_MAX}", self.items.len()));
+        if self.ready_at.is_some() && self.promise_ms != half_an_hour() {
+            return Some("ready_at and promise_ms exclude each other: send only one".to_owned());
         }
         if !(1_000..=PROMISE_MS_MAX).contains(&self.promise_ms) {
             return Some(format!("promise_ms is {}: use 1000 to {PROMISE_MS_MAX}", self.promise_ms));
         }
-        item::check_order(&self.items, &self.note).err().or_else(|| self.place.and_then(|place| place.fault()))
+        let texts = item::check_note(&self.note).and_then(|()| self.ticket().check());
+        Self::find_item_fault(&self.items).or(texts.err()).or_else(|| self.place.and_then(|place| place.fault()))
+    }
+
+    pub(crate) fn find_item_fault(items: &[Item]) -> Option<String> {
+        if items.is_empty() || items.len() > ITEMS_MAX {
+            return Some(format!("items has {} recipes: use 1 to {ITEMS_MAX}", items.len()));
+        }
+        item::check_order(items, "").err()
+    }
+
+    pub(crate) fn ticket(&self) -> Ticket {
+        Ticket {
+            display_number: self.display_number.clone(),
+            guest_name: self.guest_name.clone(),
+            reference: self.reference.clone(),
+        }
+    }
+
+    pub(crate) fn ready_wall(&self) -> Option<u64> {
+        self.ready_at.map(|time| time.0)
     }
 }
 

@@ -1,13 +1,13 @@
 //! Places, changes and cancels orders. The `order` module decides each change; this module writes it by compare-and-set.
 
-use brigade_protocol::{Id, Millis};
+use brigade_protocol::{Id, Item, Millis};
 
 use super::Backend;
 use super::directory::Directory;
 use super::explain::{Explanation, Other};
 use super::input::{ReservedId, check_new_id};
 use super::new_order::NewOrder;
-use super::order::{Input, Standing, Verdict, Why};
+use super::order::{Input, State, Verdict, Why};
 use super::routing::{Choice, NoKitchen, Wanted, choose_kitchen};
 use super::store::{self, AuditEntry, Change, Connection, Error, OrderRow};
 
@@ -19,9 +19,23 @@ const TRIES_MAX: usize = 16;
 pub enum PlaceError {
     #[error(transparent)]
     BadId(#[from] ReservedId),
-    /// The ID belongs to an order with different content or another owner. The error must not reveal whether the content matches.
+    /// The ID belongs to another owner's order. The error must not reveal whether the content matches.
     #[error("the ID {0} is already used by another order: use a new ID for a new order")]
     Reused(Id),
+    /// The ID belongs to an order of the same owner that differs in `field`.
+    #[error("order {order} exists and is {state}, but differs in {field}: use a new ID for a new order")]
+    Differs { order: Id, state: State, field: &'static str },
+    /// The ID belongs to an order that ended too long ago for the request to be a retry.
+    #[error(
+        "the ID {order} belongs to an earlier order that is {state}: use a new ID, and put numbers that repeat in display_number"
+    )]
+    Ended { order: Id, state: State },
+    /// `ready_at` is in the past or too far ahead.
+    #[error("{0}")]
+    BadTime(String),
+    /// No kitchen has room at the requested time.
+    #[error("every kitchen is fully booked around that time: choose another ready_at, or order fewer pizzas")]
+    FullyBooked,
     /// No kitchen offers one of the recipes.
     #[error("no kitchen offers the recipe {0}: see /v1/menu")]
     UnknownRecipe(Id),
@@ -49,7 +63,7 @@ pub enum PlaceError {
 #[derive(Debug, thiserror::Error)]
 pub enum CancelError {
     /// The order does not exist.
-    #[error("there is no order {0}")]
+    #[error("there is no order {0}: if it arrives within a day, it will be cancelled")]
     Unknown(Id),
     /// The order is closed.
     #[error("order {} is {}: it can no longer be cancelled", .0.id, .0.standing.state)]
@@ -90,36 +104,26 @@ impl Backend {
         client: &str,
         entry: AuditEntry,
     ) -> Result<(OrderRow, bool), PlaceError> {
+        let _booking = if body.ready_at.is_some() { Some(self.0.booking.lock().await) } else { None };
         if let Some(row) = self.store().order(&id).await? {
-            return same(row, &body, client);
+            return Ok((self.check_retry(row, &body, client)?, false));
         }
         check_new_id(&id)?;
-        let choice = self.choose(&body, body.promise_ms, None, true)?;
+        let choice = match body.ready_wall() {
+            Some(ready_wall) => self.choose_for_later(&body, ready_wall).await?,
+            None => self.choose(&body, body.promise_ms, None, true)?,
+        };
         let kitchen = Some(choice.kitchen.clone());
         let new = store::NewOrder { id: id.clone(), body, client: client.to_owned(), kitchen, why: Some(choice.why) };
         let (wall, insert) = (self.now().wall, new.clone());
         let created = self.store().write(move |c| Box::pin(insert_in(c, insert, entry, wall))).await?;
-        if !created {
+        let Some(row) = created else {
             // A concurrent request has just placed the same order.
             let row = self.store().order(&id).await?.ok_or(Error::Contention)?;
-            return same(row, &new.body, client);
-        }
+            return Ok((self.check_retry(row, &new.body, client)?, false));
+        };
         self.signal_change(&id, [Some(&choice.kitchen), None]);
         tracing::debug!(order.id = %id, kitchen = %choice.kitchen, "Assigned order {id} to kitchen {}", choice.kitchen);
-        let standing = Standing::new(new.kitchen);
-        let (reason, returned_by) = (String::new(), None);
-        let (body, client, revision) = (new.body, new.client, 1);
-        let row = OrderRow {
-            id,
-            body,
-            client,
-            standing,
-            reason,
-            returned_by,
-            revision,
-            placed_wall: wall,
-            changed_wall: wall,
-        };
         Ok((row, true))
     }
 
@@ -142,7 +146,10 @@ impl Backend {
     }
 
     /// Estimates when and where an order would be ready. Stores nothing.
-    pub fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
+    pub async fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
+        if let Some(ready_wall) = body.ready_wall() {
+            return self.choose_for_later(body, ready_wall).await;
+        }
         let (items, promise_ms) = (&body.items, body.promise_ms);
         let wanted =
             Wanted { items, note: &body.note, due_wall: None, promise_ms, late_ms_max: None, returned_by: None };
@@ -150,11 +157,7 @@ impl Backend {
     }
 
     fn best_kitchen(&self, directory: &Directory, body: &NewOrder, wanted: &Wanted) -> Result<Choice, PlaceError> {
-        if let Some(recipe) =
-            body.items.iter().map(|item| Id::from(&item.recipe)).find(|recipe| !directory.knows(recipe))
-        {
-            return Err(PlaceError::UnknownRecipe(recipe));
-        }
+        check_recipes(directory, &body.items)?;
         let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
         choose_kitchen(wanted, &candidates).map_err(|no| match no {
             NoKitchen::Now(why) => {
@@ -166,8 +169,7 @@ impl Backend {
 
     /// Cancels an order immediately if it has not been started. Otherwise, asks its kitchen to cancel it.
     pub async fn cancel(&self, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
-        let reason =
-            if entry.reason.is_empty() { format!("cancelled by {}", entry.actor) } else { entry.reason.clone() };
+        let reason = super::identity::describe_cancellation(&entry);
         let note = Note::of_ending("cancellation", &reason, Some(entry));
         let changed = self.change(order, None, Input::Cancel, note).await?;
         let (row, verdict) = changed.ok_or_else(|| CancelError::Unknown(order.clone()))?;
@@ -217,17 +219,23 @@ impl Backend {
     }
 }
 
+/// Inserts an order, and cancels it if its cancellation arrived first. Returns None if the ID is in use.
 async fn insert_in(
     connection: &mut Connection,
     new: store::NewOrder,
     entry: AuditEntry,
     wall: u64,
-) -> Result<bool, Error> {
-    let is_new = store::insert_order(connection, &new, wall).await?;
-    if is_new {
-        store::add_audit(connection, &entry).await?;
+) -> Result<Option<OrderRow>, Error> {
+    let cancellation = store::find_early_cancellation(connection, &new.client, &new.id, wall).await?;
+    if !store::insert_order(connection, &new, wall).await? {
+        return Ok(None);
     }
-    Ok(is_new)
+    store::add_audit(connection, &entry).await?;
+    if let Some(reason) = cancellation {
+        let note = Note::of_ending("cancelled before it arrived", &reason, None);
+        decide_in(connection, new.id.clone(), None, Input::Cancel, note, wall).await?;
+    }
+    store::order_in(connection, &new.id).await
 }
 
 async fn decide_in(
@@ -275,6 +283,7 @@ pub(super) fn changed(row: OrderRow, change: Change, wall: u64) -> OrderRow {
     }
 }
 
-fn same(row: OrderRow, body: &NewOrder, client: &str) -> Result<(OrderRow, bool), PlaceError> {
-    if row.client == client && row.body == *body { Ok((row, false)) } else { Err(PlaceError::Reused(row.id)) }
+pub(super) fn check_recipes(directory: &Directory, items: &[Item]) -> Result<(), PlaceError> {
+    let unknown = items.iter().map(|item| Id::from(&item.recipe)).find(|recipe| !directory.knows(recipe));
+    unknown.map_or(Ok(()), |recipe| Err(PlaceError::UnknownRecipe(recipe)))
 }

@@ -19,7 +19,7 @@ const NEAR_PCT: u64 = 10;
 /// Cost penalty for a degraded kitchen, whose quotes may be too optimistic. In milliseconds.
 const DEGRADED_MS: Millis = 60_000;
 /// Assumed throughput of a kitchen that reports none, in thousandths of a pizza per hour.
-const RATE_UNKNOWN_MILLI: u64 = 60_000;
+pub(super) const RATE_UNKNOWN_MILLI: u64 = 60_000;
 /// Maximum number of alternative kitchens listed in an explanation.
 const OTHERS_MAX: usize = 5;
 
@@ -154,6 +154,9 @@ fn score(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Result<Numbers, Excl
     };
     if wanted.returned_by == Some(candidate.id) {
         return Err(Exclusion::Returned);
+    }
+    if wanted.due_wall.is_some() && candidate.report.bookings.is_none() {
+        return Err(Exclusion::NoBookings);
     }
     super::offers::check_menu(wanted, candidate.report)?;
     let mut slowest_ms = 0;

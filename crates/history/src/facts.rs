@@ -89,6 +89,12 @@ pub enum Ask {
         /// ID chosen by the client.
         order: String,
     },
+    /// Replaces the items of an order.
+    Change { order: String, items: Vec<String> },
+    /// Cancels one pizza. To keep the history unambiguous, it must not be one that a `Change` removes.
+    CancelPizza { order: String, pizza: String, recipe: String },
+    /// Undoes a hand-out.
+    UndoCollection { order: String },
     /// Marks an order as handed out.
     Collect {
         /// ID chosen by the client.
@@ -101,9 +107,13 @@ impl Ask {
     pub fn order(&self) -> &str {
         match self {
             Self::Menu { recipe, .. } => recipe,
-            Self::Place { order, .. } | Self::Show { order, .. } | Self::Cancel { order } | Self::Collect { order } => {
-                order
-            }
+            Self::Place { order, .. }
+            | Self::Show { order, .. }
+            | Self::Cancel { order }
+            | Self::Collect { order }
+            | Self::Change { order, .. }
+            | Self::CancelPizza { order, .. }
+            | Self::UndoCollection { order } => order,
         }
     }
 }
@@ -125,8 +135,11 @@ pub enum Answer {
         number: u64,
         /// Status of the order: ACCEPTED, IN_PROGRESS, …
         status: String,
+        /// Number and recipe of each item. Empty if they were not recorded.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        items: Vec<(u32, String)>,
     },
-    /// The order was cancelled or collected.
+    /// The order was cancelled, collected or changed.
     Done,
     /// The request was refused for a business reason and had no effect.
     Refused {

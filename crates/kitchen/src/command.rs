@@ -21,7 +21,8 @@ use super::{ClusterId, Item, MenuChange, Rival};
 pub struct Entry {
     /// Replicated kitchen time. It is monotonic, and all decisions use it.
     pub at: Millis,
-    /// Wall-clock time in milliseconds since 1970. For display only: no decision depends on it.
+    /// Wall-clock time in milliseconds since 1970. Decisions use it only for times that people enter, and after an outage
+    /// of all nodes.
     pub wall: u64,
     /// Epoch of the tenure in which the command was proposed. None for requests from clients and operators.
     pub epoch: Option<Epoch>,
@@ -55,6 +56,8 @@ pub enum Command {
     },
     /// Marks an order as handed over to the customer.
     CollectOrder { order: OrderId },
+    /// Changes an accepted order. Since rules version 6.
+    ChangeOrder { order: OrderId, change: crate::OrderChange },
     /// Adds or changes a recipe.
     PutRecipe {
         /// The complete recipe.
@@ -203,6 +206,20 @@ pub struct NewOrder {
     pub priority: i8,
     /// Promised completion time, in milliseconds from now. If None, the site's default applies.
     pub promise_ms: Option<Millis>,
+    /// Display number, guest name and reference. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub ticket: crate::Ticket,
+    /// For an order for later: the requested time, in milliseconds since 1970. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub ready_wall: Option<u64>,
+}
+
+impl NewOrder {
+    /// Creates an order for now, with normal priority and the site's default promise.
+    pub fn new(id: OrderId, items: Vec<crate::Item>) -> Self {
+        let (note, ticket) = Default::default();
+        Self { id, items, note, priority: 0, promise_ms: None, ticket, ready_wall: None }
+    }
 }
 
 /// Origin of an order.

@@ -28,6 +28,10 @@ pub enum Event {
     },
     /// The status of an order changed.
     OrderChanged { order: OrderId, status: OrderStatus },
+    /// The items of an order changed. `pizzas` is their new number.
+    OrderAmended { order: OrderId, pizzas: u32 },
+    /// An order for later entered the queue.
+    OrderReleased { order: OrderId },
     /// The state of a pizza changed.
     PizzaChanged { pizza: PizzaId, order: OrderId, from: PizzaState, to: PizzaState },
     /// A pizza was discarded.

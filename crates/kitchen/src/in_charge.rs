@@ -38,6 +38,7 @@ impl Kitchen {
             Command::PlaceOrder(_)
             | Command::CancelOrder { .. }
             | Command::CollectOrder { .. }
+            | Command::ChangeOrder { .. }
             | Command::PutRecipe { .. }
             | Command::Configure { .. }
             | Command::ChangeMenu(_)
@@ -97,6 +98,10 @@ impl Kitchen {
     /// next step are discarded as stale. A pizza in an oven is kept only if the oven reports that the bake is still running, or
     /// reports a measured end time.
     fn handle_unmeasured_gap(&mut self) {
+        if self.rules() >= Rules::ORDER_CHANGES {
+            self.meta.outage_at = Some(self.meta.now);
+            self.meta.review_at = self.meta.review_at.min(Some(self.meta.now));
+        }
         // During the downtime, the backend may have reassigned its orders to other kitchens.
         self.meta.backend.lease_until = self.meta.backend.lease_until.min(self.meta.now);
         for id in self.pizzas.active().keys().copied().collect::<Vec<_>>() {

@@ -41,6 +41,7 @@ pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
 pub use audit::{AuditContext, AuditOutcome, AuditRecord};
 pub use brigade_types::{ClusterId, Conveyor, Item, dish, ids, item, report, text, vocabulary};
+pub use brigade_types::{Ticket, booking, ticket};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
@@ -52,6 +53,7 @@ pub use in_charge::InCharge;
 pub use incident::{Decision, Incident, Question};
 pub use menu::MenuChange;
 pub use order::{ArchivedOrder, Order, OrderStatus};
+pub use orders::changes::OrderChange;
 pub use outbox::{After, Instruction, Op, Params, Task};
 pub use pizza::{Custody, Pizza, PizzaState, Place, Spoiled};
 pub use recipe::{Gate, Recipe, Settings};
@@ -92,7 +94,7 @@ pub struct Meta {
     pub rules: Rules,
     /// Replicated time of the last entry.
     pub now: Millis,
-    /// Wall-clock time of the last entry. For display only.
+    /// Wall-clock time of the last entry.
     pub wall: u64,
     /// Log index of the last entry.
     pub index: u64,
@@ -109,10 +111,16 @@ pub struct Meta {
     /// Longest start lease allowed by any previous settings. A device may still hold a lease of that length.
     #[serde(default)]
     pub lease_ms_max: Millis,
-    /// Number of open pizzas.
+    /// Number of open pizzas, excluding those that are scheduled for later.
     pub open_pizzas: u32,
     /// Earliest time at which a postponed step can start.
     pub replan_at: Option<Millis>,
+    /// Time of the next review of the orders for later. Since rules version 6.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub review_at: Option<Millis>,
+    /// Kitchen time of the last outage of unknown length. Since rules version 6.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub outage_at: Option<Millis>,
     /// Sequence number of the last discard attempt. It is stored here because discarded pizzas are no longer in the state.
     pub discards: u32,
     /// ID of the most recent incident.
@@ -200,6 +208,7 @@ pub struct Kitchen {
     stock: Table<ids::IngredientId, menu::Stock>,
     refills: Table<menu::Refill, menu::Warning>,
     orders: Orders,
+    early_cancellations: Table<(Option<String>, OrderId), orders::EarlyCancellation>,
     pizzas: Pizzas,
     attempts: Attempts,
     devices: Devices,
@@ -223,6 +232,7 @@ impl PartialEq for Kitchen {
             && self.stock == other.stock
             && self.refills == other.refills
             && self.orders == other.orders
+            && self.early_cancellations == other.early_cancellations
             && self.pizzas == other.pizzas
             && self.attempts == other.attempts
             && self.devices == other.devices
@@ -263,7 +273,8 @@ impl Kitchen {
         self.check_shop(entry, archive)?;
         match &entry.command {
             Command::PlaceOrder(new) => self.place_order(new, self.find_order_owner(entry), archive),
-            Command::CancelOrder { order, reason } => self.cancel_order(order, reason, archive),
+            Command::CancelOrder { order, reason } => self.cancel_or_remember(entry, order, reason, archive),
+            Command::ChangeOrder { order, change } => self.change_order(order, change, archive),
             Command::CollectOrder { order } => self.collect_order(order, archive),
             Command::PutRecipe { recipe } => self.put_recipe(recipe),
             Command::ChangeMenu(change) => self.change_menu(change),

@@ -31,6 +31,20 @@ pub enum Refusal {
     /// The ID is already in use by an order with different content.
     #[error("order {order} already exists with different content: use a new ID for a new order")]
     IdempotencyKeyReused { order: OrderId },
+    /// The ID is already in use by an order that differs in `field`.
+    #[error("order {order} exists and is {status}, but differs in {field}: use a new ID for a new order")]
+    OrderDiffers { order: OrderId, status: String, field: String },
+    /// The ID belongs to an order that ended too long ago for the request to be a retry.
+    #[error(
+        "the ID {order} belongs to an earlier order that is {status}: use a new ID, and put numbers that repeat in display_number"
+    )]
+    OrderEnded { order: OrderId, status: String },
+    /// The order's state does not allow the change.
+    #[error("order {order} is {status}: {hint}")]
+    OrderState { order: OrderId, status: String, hint: String },
+    /// Other orders for later need the line at the requested time.
+    #[error("the kitchen is fully booked around that time: choose another ready_at, or order fewer pizzas")]
+    FullyBooked,
     /// No open or archived order has this ID.
     #[error("there is no order {order}")]
     UnknownOrder { order: OrderId },

@@ -46,6 +46,8 @@ impl Rules {
     pub const MENU: Self = Self(6);
     /// A device is told when a person has emptied one of its lanes.
     pub const CLEARED_LANES: Self = Self(6);
+    /// Orders can be placed for later, named and changed (`orders::later`, `orders::identity`, `orders::changes`).
+    pub const ORDER_CHANGES: Self = Self(6);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(6);
 }
@@ -67,6 +69,13 @@ impl Command {
     /// command must not enter the log.
     pub fn since(&self) -> Rules {
         match self {
+            Self::ChangeOrder { .. } => Rules::ORDER_CHANGES,
+            Self::PlaceOrder(crate::NewOrder { ticket, ready_wall, .. })
+            | Self::TakeAssignment(crate::AssignedOrder { ticket, ready_wall, .. })
+                if ready_wall.is_some() || !ticket.is_empty() =>
+            {
+                Rules::ORDER_CHANGES
+            }
             Self::Configure { settings } => settings.since(),
             Self::PutRecipe { recipe } => recipe.since(),
             Self::ChangeMenu(_) => Rules::MENU,

@@ -13,6 +13,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_types::Ticket;
+pub use brigade_types::booking::Booking;
 use brigade_types::{Item, Millis};
 
 use super::Id;
@@ -93,6 +95,9 @@ pub enum News {
         /// Reason for a cancellation, failure or return.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reason: Option<String>,
+        /// Present if the items changed, or a change was refused. The status is then unchanged.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        change: Option<ItemReport>,
     },
     /// The kitchen's status changed.
     Kitchen {
@@ -178,6 +183,9 @@ pub struct Report {
     pub menu: BTreeMap<Id, Offer>,
     /// Number of unresolved incidents.
     pub open_incidents: u64,
+    /// Local orders for later. Missing if the kitchen supports neither orders for later nor changes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bookings: Option<Vec<Booking>>,
     /// Number of outcomes that the backend has not acknowledged.
     pub feed_waiting: u64,
     /// Counters since the kitchen was created: orders_ready, orders_late, pizzas_packed, pizzas_discarded, …
@@ -254,6 +262,9 @@ pub struct ExchangeAnswer {
     /// Orders that clients have cancelled, but that the kitchen may already have started.
     #[serde(default)]
     pub cancellations: Vec<Cancellation>,
+    /// Requests for other items that the kitchen has not answered yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<ItemChange>,
     /// Recipes and settings. Sent only if the kitchen's version is out of date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration: Option<Configuration>,
@@ -276,6 +287,37 @@ pub struct Assignment {
     /// Time until the order is due, in milliseconds from now.
     #[schema(value_type = u64)]
     pub promise_ms: Millis,
+    /// Display number, guest name and reference.
+    #[serde(default, skip_serializing_if = "Ticket::is_empty")]
+    pub ticket: Ticket,
+    /// For an order for later: the requested time, in milliseconds since 1970. The kitchen times the order by `promise_ms`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ready_wall: Option<u64>,
+}
+
+/// A client's request to replace the items of an order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ItemChange {
+    /// Order ID.
+    pub order: Id,
+    /// Assignment number.
+    pub assignment: u64,
+    /// Number of the request. It increases with each request for this order.
+    pub number: u64,
+    /// The complete new list.
+    pub items: Vec<Item>,
+}
+
+/// The items of an order after a change by the client or by staff.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ItemReport {
+    /// The complete current list.
+    pub items: Vec<Item>,
+    /// Number of the last request that the kitchen has answered, or 0.
+    pub answered: u64,
+    /// Reason for refusing that request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<String>,
 }
 
 /// An order that the client cancelled.

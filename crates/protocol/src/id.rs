@@ -16,7 +16,7 @@ use brigade_types::{Action, DeviceId};
 // Cheap to clone.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema)]
 #[serde(try_from = "String", into = "String")]
-#[schema(value_type = String, pattern = "^[A-Za-z0-9_.:-]{1,48}$", examples("table-7"))]
+#[schema(value_type = String, pattern = "^[A-Za-z0-9_.:-]{1,48}$", examples("web-8f3a61c2"))]
 pub struct Id(Arc<str>);
 
 impl Id {

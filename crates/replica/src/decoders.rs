@@ -35,6 +35,8 @@ fn entries() -> Vec<LogEntry> {
             note: String::new(),
             priority: -1,
             promise_ms: Some(900_000),
+            ticket: Default::default(),
+            ready_wall: None,
         }),
         Command::AddToken {
             new: NewToken {

@@ -1,5 +1,6 @@
 //! Types shared by the kitchen and the device protocol: IDs, vocabulary, order items and device reports.
 
+pub mod booking;
 mod cluster_id;
 mod conveyor;
 pub mod dish;
@@ -7,6 +8,7 @@ pub mod ids;
 pub mod item;
 pub mod report;
 pub mod text;
+pub mod ticket;
 pub mod vocabulary;
 
 pub use cluster_id::ClusterId;
@@ -16,4 +18,5 @@ pub use item::Item;
 pub use report::{
     Ages, AttemptId, CommandResult, Condition, Content, Job, Mode, Report, TaskId, TaskReport, TaskState,
 };
+pub use ticket::Ticket;
 pub use vocabulary::{Action, DeviceKind, Verdict};

@@ -24,4 +24,5 @@ pub use problem::{Document, ProblemKind, TYPE_PREFIX};
 pub use proxy::{is_listed_origin, locate_order};
 pub use serve::{Limits, Peer, serve, serve_with};
 pub use stream::{IDLE, event_stream};
+pub use timestamp::Timestamp;
 pub use wall::{parse_rfc3339, rfc3339};

@@ -1,8 +1,9 @@
-//! Dates and times in query parameters.
+//! Dates and times in query parameters and request bodies.
 
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{Fault, parse_rfc3339};
+use crate::{Fault, parse_rfc3339, rfc3339};
 
 /// A date, or a time with `Z` or an offset, 1970 or later. 29 February is also accepted, although the pattern does not match it.
 #[derive(ToSchema)]
@@ -22,4 +23,25 @@ pub fn parse_timestamp(name: &str, text: Option<&str>) -> Result<Option<u64>, Fa
         )
     };
     parse_rfc3339(text).map(Some).ok_or_else(|| Fault::BadQuery(detail()))
+}
+
+/// A time with `Z` or an offset (RFC 3339).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(try_from = "String", into = "String")]
+#[schema(value_type = String, format = DateTime, examples("2027-03-14T19:00:00+01:00"))]
+pub struct Timestamp(pub u64);
+
+impl TryFrom<String> for Timestamp {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        let wall = parse_rfc3339(&text).filter(|_| text.contains('T'));
+        wall.map(Self).ok_or("invalid time: give a date, a time and a zone, such as 2027-03-14T19:00:00+01:00")
+    }
+}
+
+impl From<Timestamp> for String {
+    fn from(time: Timestamp) -> Self {
+        rfc3339(time.0)
+    }
 }

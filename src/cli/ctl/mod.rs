@@ -24,6 +24,7 @@ mod incidents;
 mod ingredients;
 mod item;
 mod menu;
+mod order_changes;
 mod orders;
 mod recipes;
 mod said;
@@ -93,7 +94,7 @@ pub enum Action {
         #[command(flatten)]
         owners: holds::Override,
     },
-    /// Manage orders: list, show, place, cancel, collect, remake.
+    /// Manage orders: list, show, place, change, cancel, collect, remake.
     #[command(subcommand)]
     Orders(orders::Orders),
     /// Estimate when an order would be ready, without placing it.

@@ -13,7 +13,7 @@ pub enum Orders {
     List {
         /// Show only orders with this status.
         ///
-        /// Possible values: open, ended, all, accepted, in_progress, ready, collected, cancelled, failed, returned.
+        /// Possible values: open, active, scheduled, ended, all, accepted, in_progress, ready, collected, cancelled, failed, returned.
         #[arg(long, default_value = "open")]
         status: String,
         /// Maximum number of orders to show, from 1 to 500.
@@ -47,7 +47,11 @@ pub enum Orders {
         /// Promised completion time, in seconds from now. [default: the promise_ms setting]
         #[arg(long)]
         within_s: Option<u64>,
+        #[command(flatten)]
+        details: Details,
     },
+    #[command(flatten)]
+    Change(super::order_changes::Change),
     /// Cancel an order.
     Cancel {
         /// Order ID.
@@ -65,6 +69,37 @@ pub enum Orders {
     },
 }
 
+#[derive(Clone, Debug, clap::Args)]
+pub struct Details {
+    /// Order for later, such as 2027-03-14T19:00:00+01:00.
+    #[arg(long, value_name = "TIME", conflicts_with = "within_s")]
+    ready_at: Option<String>,
+    /// Short number that staff call out.
+    #[arg(long)]
+    display_number: Option<String>,
+    /// Name of the guest.
+    #[arg(long)]
+    guest: Option<String>,
+    /// The shop's own name for the order.
+    #[arg(long)]
+    reference: Option<String>,
+}
+
+impl Details {
+    /// Adds only the given fields, because earlier releases refuse unknown ones.
+    fn add_to(self, body: &mut Value) {
+        let fields = [
+            ("ready_at", self.ready_at),
+            ("display_number", self.display_number),
+            ("guest_name", self.guest),
+            ("reference", self.reference),
+        ];
+        for (name, value) in fields.into_iter().filter(|(_, value)| value.is_some()) {
+            body[name] = value.into();
+        }
+    }
+}
+
 pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), Failure> {
     match orders {
         Orders::List { status, limit, cursor } => {
@@ -74,16 +109,21 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             session.print(out, &page, list)
         }
         Orders::Show { id } => show(session, &id, out).await,
-        Orders::Place { recipes, note, id, priority, within_s } => {
+        Orders::Place { recipes, note, id, priority, within_s, details } => {
             let id = id.unwrap_or_else(|| format!("ctl-{:016x}", rand::random::<u64>()));
             let mut body = json!({ "items": recipes, "priority": priority });
             if let Some(note) = note {
                 body["note"] = note.into();
             }
+            details.add_to(&mut body);
             if let Some(s) = within_s {
                 body["promise_ms"] = s.saturating_mul(1_000).into();
             }
             let order = session.client.send(Method::PUT, &path(&id), body).await?;
+            session.print(out, &order, describe)
+        }
+        Orders::Change(change) => {
+            let order = super::order_changes::send(session, change).await?;
             session.print(out, &order, describe)
         }
         Orders::Cancel { id } => {
@@ -121,9 +161,18 @@ fn list(page: &Value) -> String {
     let row = |o: &Value| {
         let count = o["items"].as_array().map_or(0, Vec::len);
         let due = if o["promised_in_ms"].is_null() { text(o, "/ended_at") } else { span(o, "/promised_in_ms") };
-        [text(o, "/id"), text(o, "/number"), text(o, "/status"), count.to_string(), text(o, "/placed_at"), due]
+        [
+            text(o, "/id"),
+            text(o, "/number"),
+            describe_status(o),
+            count.to_string(),
+            text(o, "/placed_at"),
+            due,
+            describe_guest(o),
+        ]
     };
-    let rows = table(["ORDER", "NUMBER", "STATUS", "PIZZAS", "PLACED", "DUE/ENDED"], items(page).iter().map(row));
+    let rows =
+        table(["ORDER", "NUMBER", "STATUS", "PIZZAS", "PLACED", "DUE/ENDED", "GUEST"], items(page).iter().map(row));
     match page["next"].as_str() {
         Some(next) => format!("{rows}Next page: --cursor {next}\n"),
         None => rows,
@@ -131,10 +180,12 @@ fn list(page: &Value) -> String {
 }
 
 fn describe(o: &Value) -> String {
-    let status = format!("{} ({})", text(o, "/status"), text(o, "/classic_status"));
+    let status = format!("{} ({})", describe_status(o), text(o, "/classic_status"));
     pairs(&[
         ("order", text(o, "/id")),
         ("number", text(o, "/number")),
+        ("guest", describe_guest(o)),
+        ("reference", text(o, "/reference")),
         ("status", status),
         ("items", super::item::describe_items(o)),
         ("note", text(o, "/note")),
@@ -143,6 +194,14 @@ fn describe(o: &Value) -> String {
         ("ended", format!("{} (took {}, late {})", text(o, "/ended_at"), span(o, "/took_ms"), span(o, "/late_ms"))),
         ("reason", text(o, "/reason")),
     ])
+}
+
+fn describe_status(order: &Value) -> String {
+    text(order, "/status") + if order["scheduled"] == true { " for later" } else { "" }
+}
+
+fn describe_guest(order: &Value) -> String {
+    text(&["display_number", "guest_name"].iter().filter_map(|name| order.get(name)).cloned().collect(), "")
 }
 
 fn pizzas_of(order: &Value) -> &[Value] {
@@ -177,7 +236,7 @@ fn attempts(history: &Value) -> String {
     table(["PIZZA", "JOB", "DEVICE", "FROM", "TO", "OUTCOME"], rows)
 }
 
-fn path(id: &str) -> String {
+pub fn path(id: &str) -> String {
     format!("/v1/orders/{}", escape(id))
 }
 

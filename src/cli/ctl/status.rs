@@ -78,7 +78,7 @@ fn show(k: &Value) -> String {
         ("capacity", capacity),
         ("cluster ID", text(k, "/cluster_id")),
         ("in charge", in_charge),
-        ("orders", format!("{} open", k["open_orders"])),
+        ("orders", count_orders(k)),
         (
             "pizzas",
             format!("{} open{}", k["open_pizzas"], if states.is_empty() { states } else { format!(": {states}") }),
@@ -91,4 +91,9 @@ fn show(k: &Value) -> String {
         ("draining", text(k, "/draining")),
         ("incidents", format!("{} open", k["open_incidents"])),
     ])
+}
+
+fn count_orders(kitchen: &Value) -> String {
+    let later = kitchen["scheduled_orders"].as_u64().filter(|count| *count > 0);
+    format!("{} open{}", kitchen["open_orders"], later.map_or(String::new(), |count| format!(", {count} for later")))
 }

@@ -121,7 +121,7 @@ async fn cook_orders(args: &Args, site: &Site, processes: &mut Processes, stop: 
     say(&format!("The kitchen is open: its API is at {}", site.apis().join(" ")));
     invitation::invite_devices(args, site);
     let began_ms = boottime_ms();
-    let placed = client.place_orders(args.orders, args.pizzas).await?;
+    let placed = client.place_orders(args.orders, args.pizzas, args.speed).await?;
     say(&format!("The kitchen accepted {} orders with {} pizzas", placed.len(), pizzas_in(&placed)));
     let kills = wait_for_orders(args, &client, processes, &placed, stop).await?;
     let ends = client.ends_of(&placed).await?;

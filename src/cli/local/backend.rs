@@ -146,7 +146,8 @@ impl Backend {
         Ok(items.filter_map(|item| item["recipe"].as_str().or(item["id"].as_str()).map(ToOwned::to_owned)).collect())
     }
 
-    async fn request(&self, method: Method, path: &str, body: Value) -> Result<Value> {
+    /// Sends one request as the operator.
+    pub async fn request(&self, method: Method, path: &str, body: Value) -> Result<Value> {
         let request = self.http.request(method, format!("{}{path}", self.url)).bearer_auth(OPERATOR);
         let request = if body.is_null() { request } else { request.json(&body) };
         let answer = request.send().await.with_context(|| format!("request to the backend, {path}"))?;

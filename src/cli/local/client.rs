@@ -10,7 +10,7 @@ use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::wishes;
+use super::{guests, wishes};
 use crate::kitchen::limit::Line;
 use crate::tls::Dialer;
 
@@ -74,7 +74,7 @@ impl Client {
     }
 
     /// Places orders, cycling through the menu. Returns the orders, or an error if any of them is not accepted.
-    pub async fn place_orders(&self, orders: u32, pizzas: u32) -> Result<Vec<Placed>> {
+    pub async fn place_orders(&self, orders: u32, pizzas: u32, speed: u64) -> Result<Vec<Placed>> {
         let menu = self.menu().await?;
         for path in menu.iter().map(|id| format!("/v1/recipes/{id}")) {
             let recipe = self.get(&path).await.context("no replica returned its menu")?;
@@ -86,7 +86,9 @@ impl Client {
             let count = if pizzas == 0 { n % 4 + 1 } else { pizzas };
             let items: Vec<String> = (0..count).filter_map(|_| next.next().cloned()).collect();
             let order = Placed { id: format!("demo-{n}"), items };
-            self.put(&format!("/v1/orders/{}", order.id), &wishes::build_order(n, &order.items)).await?;
+            for (path, body) in guests::list_requests(n, &order.id, wishes::build_order(n, &order.items), speed) {
+                self.put(&path, &body).await?;
+            }
             placed.push(order);
         }
         Ok(placed)
@@ -202,7 +204,7 @@ impl Client {
     /// Returns the number of open orders, or None if no replica responds.
     pub async fn open_orders(&self) -> Option<usize> {
         let kitchen = self.get("/v1/kitchen").await?;
-        Some(kitchen.pointer("/open_orders")?.as_u64()? as usize)
+        Some((kitchen["open_orders"].as_u64()? + kitchen["scheduled_orders"].as_u64().unwrap_or(0)) as usize)
     }
 
     /// Returns the leader's node ID, according to the first replica that responds.
@@ -222,7 +224,7 @@ impl Client {
     }
 
     /// Sends a request to each replica until one accepts it. Returns false if no replica does.
-    async fn post(&self, path: &str, body: &Value) -> bool {
+    pub async fn post(&self, path: &str, body: &Value) -> bool {
         for api in &self.apis {
             let asked = self.http.post(format!("{api}{path}")).json(body).send().await;
             if asked.is_ok_and(|answer| answer.status().is_success()) {
@@ -233,7 +235,7 @@ impl Client {
     }
 
     /// Sends a GET request to each replica in turn until one succeeds. Retries for up to 5 s.
-    async fn get(&self, path: &str) -> Option<Value> {
+    pub async fn get(&self, path: &str) -> Option<Value> {
         let limit = Instant::now() + Duration::from_secs(5);
         loop {
             for api in &self.apis {

@@ -4,6 +4,7 @@
 pub mod backend;
 pub mod client;
 pub mod files;
+mod guests;
 mod keys;
 pub mod processes;
 pub mod record;

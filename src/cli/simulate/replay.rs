@@ -42,6 +42,7 @@ struct Order {
     items: Vec<crate::kitchen::Item>,
     placed_at: String,
     promised_at: Option<String>,
+    ready_at: Option<String>,
 }
 
 /// Menu of a kitchen, as returned by `GET /v1/recipes`.
@@ -107,6 +108,7 @@ fn arrivals(orders: Vec<Order>, menu: &[Recipe]) -> Result<Vec<Arrival>> {
             items: crate::kitchen::item::list_recipes(&order.items),
             promise_ms,
             priority: order.priority,
+            is_for_later: order.ready_at.is_some(),
         });
     }
     arrivals.sort_by_key(|a| a.at);

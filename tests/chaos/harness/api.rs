@@ -102,6 +102,11 @@ impl Api {
                 self.get(node, &format!("/v1/orders/{order}{query}")).await
             }
             Ask::Cancel { order } => self.post(node, &format!("/v1/orders/{order}/cancellation")).await,
+            Ask::Change { order, items } => {
+                self.send(Method::PUT, node, &format!("/v1/orders/{order}/items"), &json!({ "items": items })).await
+            }
+            Ask::CancelPizza { pizza, .. } => self.post(node, &format!("/v1/pizzas/{pizza}/cancellation")).await,
+            Ask::UndoCollection { order } => self.post(node, &format!("/v1/orders/{order}/collection/undo")).await,
             Ask::Collect { order } => self.post(node, &format!("/v1/orders/{order}/collection")).await,
         };
         meaning(ask, &reply)
@@ -136,8 +141,8 @@ fn meaning(ask: &Ask, reply: &Reply) -> Answer {
     match (reply.status, ask) {
         (200, Ask::Menu { recipe, ask }) => crate::menu::read_answer(recipe, ask, &reply.body),
         (200 | 201, Ask::Place { .. }) => Answer::Placed { number, created: reply.status == 201 },
-        (200, Ask::Show { .. }) => Answer::Shown { number, status },
-        (200, Ask::Cancel { .. } | Ask::Collect { .. }) => Answer::Done,
+        (200, Ask::Show { .. }) => Answer::Shown { number, status, items: list_items(&reply.body) },
+        (200, _) => Answer::Done,
         (400..500, _) => {
             let status = reply.body["order_status"].as_str().map(str::to_owned);
             Answer::Refused { problem: reply.problem(), status }
@@ -146,4 +151,12 @@ fn meaning(ask: &Ask, reply: &Reply) -> Answer {
         _ if reply.not_applied => Answer::NotApplied { why: reply.problem() },
         _ => Answer::Unknown { why: reply.problem() },
     }
+}
+
+/// Returns the number and recipe of each item of an order.
+fn list_items(order: &Value) -> Vec<(u32, String)> {
+    let read = |pizza: &Value| {
+        Some((pizza["id"].as_str()?.split('.').nth(1)?.parse().ok()?, pizza["recipe"].as_str()?.to_owned()))
+    };
+    order["pizzas"].as_array().into_iter().flatten().filter_map(read).collect()
 }

@@ -98,6 +98,8 @@ impl Backend {
             note: String::new(),
             priority: 0,
             promise_ms: 1_800_000,
+            ticket: Default::default(),
+            ready_wall: None,
         });
     }
 

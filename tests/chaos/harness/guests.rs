@@ -1,4 +1,4 @@
-//! Guests: clients that continuously place, read, cancel and collect orders until the test stops them. They retry calls whose outcome is
+//! Guests: clients that continuously place, read, change, cancel and collect orders until the test stops them. They retry calls whose outcome is
 //! unknown.
 
 use std::sync::Arc;
@@ -57,15 +57,29 @@ impl Guest {
             round += 1;
             let order = format!("{}-{round}", self.name);
             let place = Ask::Place { order: order.clone(), items: vec!["quick".to_owned()] };
-            if !matches!(self.call_until_answered(place).await, Answer::Placed { .. }) {
-                continue;
-            }
+            let Answer::Placed { number, .. } = self.call_until_answered(place).await else { continue };
             accepted.fetch_add(1, Ordering::Relaxed);
             if round % CANCELS == 0 {
                 // If it is too late to cancel the order, the guest waits for it as usual.
                 self.call_until_answered(Ask::Cancel { order: order.clone() }).await;
             }
+            let is_undecided = round % CANCELS == 2;
+            if is_undecided {
+                self.add_and_cancel_pizza(&order, number).await;
+            }
             self.wait_for_end(&order).await;
+            if is_undecided {
+                self.call_until_answered(Ask::UndoCollection { order: order.clone() }).await;
+                self.wait_for_end(&order).await;
+            }
+        }
+    }
+
+    async fn add_and_cancel_pizza(&mut self, order: &str, number: u64) {
+        let (order, recipe) = (order.to_owned(), "quick".to_owned());
+        let change = Ask::Change { order: order.clone(), items: vec![recipe.clone(); 2] };
+        if self.call_until_answered(change).await == Answer::Done {
+            self.call_until_answered(Ask::CancelPizza { order, pizza: format!("{number}.1.0"), recipe }).await;
         }
     }
 

@@ -87,7 +87,7 @@ pub(super) async fn simulate_kitchen(bench: Arc<Bench>, id: Id, token: String) -
             bench.arrived(new.order.as_str());
             let number = request.first + request.outcomes.len() as u64;
             let (order, assignment) = (new.order, new.assignment);
-            let news = News::Order { order, assignment, status: Progress::Ready, reason: None };
+            let news = News::Order { order, assignment, status: Progress::Ready, reason: None, change: None };
             request.outcomes.push(Outcome { number, wall: 0, news });
         }
     }

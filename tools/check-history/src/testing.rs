@@ -67,7 +67,7 @@ pub fn placed(created: bool) -> Answer {
 
 /// Returns the response to a query, with the given order status.
 pub fn shown(status: &str) -> Answer {
-    Answer::Shown { number: 5, status: status.to_owned() }
+    Answer::Shown { number: 5, status: status.to_owned(), items: Vec::new() }
 }
 
 /// Returns a response that rejects the request with the given problem.

@@ -50,10 +50,13 @@ class Kitchen:
         self._tls, self._timeout, self._current = ssl.create_default_context(cafile=ca), timeout, 0
 
     def place_order(
-        self, id: str, items: Sequence[Item], *, note: str = "", priority: int = 0, promise_ms: int | None = None
+        self, id: str, items: Sequence[Item], *, note: str = "", priority: int = 0, promise_ms: int | None = None, **fields: str
     ) -> Order:
-        """Orders one pizza per recipe in `items`. Repeating the call with the same ID never creates a second order."""
-        body = {"items": items, "priority": priority, "promise_ms": promise_ms}
+        """Orders one pizza per recipe in `items`. Repeating the call with the same ID never creates a second order.
+
+        `fields` can be `ready_at`, `display_number`, `guest_name` and `reference`.
+        """
+        body = {"items": items, "priority": priority, "promise_ms": promise_ms, **fields}
         return self._request_order("PUT", id, body={**body, "note": note} if note else body)
 
     def get_order(self, id: str) -> Order:

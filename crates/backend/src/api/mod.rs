@@ -12,6 +12,7 @@ mod extract;
 mod follow;
 mod guard;
 mod health;
+mod items;
 mod kitchens;
 mod list;
 mod logs;
@@ -80,6 +81,7 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(orders::place, orders::show, orders::withdraw))
         .routes(routes!(orders::create, list::list))
         .routes(routes!(orders::cancel))
+        .routes(routes!(items::replace_items))
         .routes(routes!(orders::history))
         .routes(routes!(orders::decide))
         .routes(routes!(follow::events))

@@ -33,6 +33,7 @@ use super::views::{HistoryView, OrderView};
     responses((status = 201, body = OrderView), (status = 200, body = OrderView)),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::NoKitchen,
+        Kind::OrderEnded,
     ]))),
 )]
 pub async fn place(
@@ -67,6 +68,7 @@ pub async fn place(
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::NoKitchen,
+        Kind::OrderEnded,
     ]))),
 )]
 pub async fn create(
@@ -121,6 +123,8 @@ pub async fn show(
 }
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an order.
+///
+/// An unknown ID gets 404, but is remembered for a day. If its order still arrives, it is cancelled at once.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/cancellation",
@@ -139,8 +143,7 @@ pub async fn cancel(
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<JsonBody<OrderView>, Problem> {
     said.add_to(&mut entry)?;
-    find(&backend, &client, &id).await?;
-    let row = backend.cancel(&id, entry).await?;
+    let row = backend.cancel_for(&client.holder, &id, entry).await?;
     Ok(JsonBody(OrderView::of(&row, wall_ms())))
 }
 
@@ -298,7 +301,7 @@ pub async fn quote(
     if let Some(fault) = body.fault() {
         return Err(Problem::new(Kind::Invalid, fault));
     }
-    let choice = backend.quote(&body)?;
+    let choice = backend.quote(&body).await?;
     let numbers = choice.why.numbers;
     Ok(JsonBody(QuoteView {
         kitchen: choice.kitchen.to_string(),

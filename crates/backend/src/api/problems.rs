@@ -39,6 +39,8 @@ problems! {
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
     /// The state of the order does not allow this request.
     OrderState = 409 "order-state" "Invalid order state",
+    /// The ID belongs to an order that ended more than 15 minutes ago.
+    OrderEnded = 409 "order-ended" "ID belongs to an earlier order",
     /// An item is sold out in all kitchens that could make the order.
     SoldOut = 409 "sold-out" "Sold out",
     /// The version in If-Match is not the current one.
@@ -117,6 +119,15 @@ impl From<PlaceError> for Problem {
         match error {
             PlaceError::BadId(error) => error.into(),
             PlaceError::Reused(order) => Self::new(Kind::IdempotencyKeyReused, detail).with("order", order.as_str()),
+            PlaceError::Differs { order, state, field } => Self::new(Kind::IdempotencyKeyReused, detail)
+                .with("order", order.as_str())
+                .with("order_status", state.as_str())
+                .with("field", field),
+            PlaceError::Ended { order, state } => {
+                Self::new(Kind::OrderEnded, detail).with("order", order.as_str()).with("order_status", state.as_str())
+            }
+            PlaceError::BadTime(_) => Self::new(Kind::Invalid, detail),
+            PlaceError::FullyBooked => Self::new(Kind::CapacityExceeded, detail).retry_after(600),
             PlaceError::UnknownRecipe(recipe) => Self::new(Kind::UnknownRecipe, detail).with("recipe", recipe.as_str()),
             PlaceError::UnknownOption(_) => Self::new(Kind::UnknownOption, detail),
             PlaceError::SoldOut(_) => Self::new(Kind::SoldOut, detail),

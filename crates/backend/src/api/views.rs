@@ -17,6 +17,18 @@ use brigade_web::rfc3339;
 pub struct OrderView {
     /// ID chosen by the client.
     pub id: String,
+    /// Short number that staff call out, such as `7`. It need not be unique.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 16)]
+    pub display_number: String,
+    /// Name of the guest.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 100)]
+    pub guest_name: String,
+    /// The shop's own name for the order, in any format, such as `Shop/0042`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 255)]
+    pub reference: String,
     /// Status of the order.
     pub status: State,
     /// Simplified status: new, in_progress, completed or failed.
@@ -40,6 +52,14 @@ pub struct OrderView {
     pub promise_ms: u64,
     /// Time remaining until the promised delivery time, in milliseconds; negative if overdue.
     pub promise_in_ms: i64,
+    /// Requested time of an order for later.
+    pub ready_at: Option<String>,
+    /// True while an order for later is waiting for its time.
+    pub scheduled: bool,
+    /// Items that the client has asked for instead, until the kitchen has answered.
+    pub requested_items: Option<Vec<brigade_protocol::Item>>,
+    /// Reason why the last request for other items was not carried out.
+    pub change_refused: Option<String>,
     /// Location of the client.
     pub place: Option<Place>,
     /// Name of the client that placed the order, or `operator:NAME` for an operator.
@@ -55,7 +75,7 @@ pub struct OrderView {
 impl OrderView {
     /// Creates the view of a row. `wall` is the current wall-clock time, in milliseconds since 1970.
     pub fn of(row: &OrderRow, wall: u64) -> Self {
-        let promised = row.placed_wall + row.body.promise_ms;
+        let promised = row.due_wall();
         Self {
             id: row.id.to_string(),
             status: row.standing.state,
@@ -67,7 +87,14 @@ impl OrderView {
             items: row.body.items.clone(),
             note: Some(row.body.note.clone()).filter(|note| !note.is_empty()),
             priority: row.body.priority,
-            promise_ms: row.body.promise_ms,
+            promise_ms: promised.saturating_sub(row.placed_wall),
+            ready_at: row.body.ready_wall().map(rfc3339),
+            scheduled: row.is_scheduled(),
+            requested_items: row.find_pending_change().map(|change| change.items),
+            change_refused: row.find_change_refusal(),
+            display_number: row.body.display_number.clone(),
+            guest_name: row.body.guest_name.clone(),
+            reference: row.body.reference.clone(),
             promise_in_ms: promised as i64 - wall as i64,
             place: row.body.place,
             client: row.client.clone(),

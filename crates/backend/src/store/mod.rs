@@ -7,6 +7,7 @@ mod audit;
 mod changes;
 mod claims;
 mod configurations;
+mod early_cancellations;
 mod error;
 mod file;
 mod history;
@@ -27,21 +28,27 @@ pub use audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
 pub use changes::{REVOCATION, prune_changes};
 pub use claims::{Claim, claim, renew_claims};
 pub use configurations::{StoredConfiguration, put_configuration};
+pub use early_cancellations::{add_early_cancellation, find_early_cancellation};
 pub use error::Error;
 pub use history::HistoryRow;
 pub use kitchens::{
     Beat, KitchenRow, Mode, Registration, increment_beat, lock_at_beat, put_kitchen, retire_kitchen, save_kitchen,
 };
 pub use logs::{Escalation, LogFilter, StoredLine, acknowledge, add_escalation, add_logs, prune_logs};
-pub use orders::{Change, NewOrder, OrderFilter, OrderRow, change_order, insert_order, order_in};
+pub use orders::{
+    Change, NewOrder, OrderFilter, OrderRow, amend_order, change_order, insert_order, lock_order, order_in,
+};
 pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, token_in};
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 2] =
-    [("the tables", include_str!("schema.sql")), ("access control", include_str!("access.sql"))];
+const MIGRATIONS: [(&str, &str); 3] = [
+    ("the tables", include_str!("schema.sql")),
+    ("access control", include_str!("access.sql")),
+    ("changes to orders", include_str!("amendments.sql")),
+];
 
 /// The database. Clones share its connections.
 #[derive(Clone)]

@@ -22,6 +22,7 @@ pub struct OrderRow {
     /// Owner of the order: see `Holder::owner`.
     pub client: String,
     pub standing: Standing,
+    pub(crate) amendment: crate::amendment::Amendment,
     /// Reason for the last cancellation, failure or return; empty if none was given.
     pub reason: String,
     /// Kitchen that last returned the order.
@@ -89,6 +90,7 @@ fn order_of(row: &AnyRow) -> Result<OrderRow, Error> {
     Ok(OrderRow {
         id: id(&text(row, "id")?)?,
         body: json(&text(row, "body")?, "an order's body")?,
+        amendment: json(&text(row, "amendment")?, "an order's changes")?,
         client: text(row, "client")?,
         standing,
         reason: text(row, "reason")?,
@@ -207,4 +209,29 @@ pub async fn change_order(
     let after = after.filter(|kitchen| row.standing.kitchen.as_ref() != Some(kitchen));
     note(connection, before.chain(after), &row.id, wall).await?;
     Ok(true)
+}
+
+/// Reads an order, and locks its row until the transaction ends.
+pub async fn lock_order(connection: &mut AnyConnection, order: &Id) -> Result<Option<OrderRow>, Error> {
+    sqlx::query("UPDATE orders SET revision = revision WHERE id = $1")
+        .bind(order.as_str())
+        .execute(&mut *connection)
+        .await?;
+    order_in(connection, order).await
+}
+
+/// Writes the items of a locked order and the record of their changes, and adds `what` to its history.
+pub async fn amend_order(
+    connection: &mut AnyConnection,
+    row: &mut OrderRow,
+    what: String,
+    wall: u64,
+) -> Result<(), Error> {
+    let sql = "UPDATE orders SET body = $1, pizzas = $2, amendment = $3 WHERE id = $4";
+    let query = sqlx::query(sql).bind(to_json(&row.body)).bind(int(row.body.items.len() as u64));
+    query.bind(to_json(&row.amendment)).bind(row.id.as_str()).execute(&mut *connection).await?;
+    let change = Change { standing: row.standing.clone(), what, reason: None, returned_by: None, why: None };
+    change_order(connection, row, &change, wall).await?;
+    (row.revision, row.changed_wall) = (row.revision + 1, wall);
+    Ok(())
 }

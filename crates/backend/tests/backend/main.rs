@@ -10,6 +10,7 @@ mod kitchen;
 mod leases;
 mod menu;
 mod operating;
+mod order_changes;
 mod orders;
 mod polling;
 mod postgres;

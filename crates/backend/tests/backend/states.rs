@@ -82,11 +82,17 @@ fn order_transitions_match_golden_file() {
 }
 
 #[test]
-fn closed_order_changes_only_from_ready_to_collected() {
+fn closed_order_changes_only_between_ready_and_collected() {
     for standing in standings().into_iter().filter(|s| !s.state.is_open()) {
         for (name, input) in inputs() {
             if let Verdict::Change(after) = standing.decide(&input) {
-                assert_eq!((standing.state, after.state), (State::Ready, State::Collected), "{name}");
+                assert!(
+                    matches!(
+                        (standing.state, after.state),
+                        (State::Ready, State::Collected) | (State::Collected, State::Ready)
+                    ),
+                    "{name}"
+                );
             }
         }
     }

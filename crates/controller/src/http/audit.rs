@@ -38,7 +38,7 @@ pub struct AuditQuery {
     /// Return only requests for this operation, such as `place_order` or `hold_device`.
     #[serde(default)]
     action: Option<String>,
-    /// Return only requests about this object, such as `orders/table-7`, `devices/oven1` or `kitchen`.
+    /// Return only requests about this object, such as `orders/web-8f3a61c2`, `devices/oven1` or `kitchen`.
     #[serde(default)]
     object: Option<String>,
     /// Return only requests with this outcome.

@@ -123,7 +123,7 @@ impl Page {
     fn open(&self, caller: &Caller, kitchen: &Kitchen, now: Millis) -> BTreeMap<u64, OrderView> {
         let mut orders: Vec<_> = kitchen
             .orders()
-            .filter(|o| self.filter.matches(o.status) && self.is_after_cursor(o.number) && caller.may_see(o))
+            .filter(|o| self.filter.matches(o) && self.is_after_cursor(o.number) && caller.may_see(o))
             .map(|o| (o.number, o))
             .collect();
         orders.sort_unstable_by_key(|(number, _)| *number);
@@ -202,7 +202,7 @@ impl Found {
             id.ok_or_else(|| Problem::storage(format!("the archive has an invalid order ID for number {number}")))?;
         // An order that was returned to the backend and assigned again has a new number. Its old number is skipped here.
         let is_it =
-            |a: &ArchivedOrder| a.order.number == number && filter.matches(a.order.status) && caller.may_see(&a.order);
+            |a: &ArchivedOrder| a.order.number == number && filter.matches(&a.order) && caller.may_see(&a.order);
         if let Some(archived) = api.archived(&id)?.filter(is_it) {
             self.orders.insert(number, OrderView::archived(&archived));
         }

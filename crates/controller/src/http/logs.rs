@@ -25,7 +25,7 @@ const PAGE_MAX: usize = 1_000;
 /// Maximum number of log entries scanned per request, whether they match or not. A page may therefore be short even if more pages follow.
 const SCANNED_MAX: usize = 10_000;
 
-/// Query parameters, such as `?order=table-7&device=robot1&event=device_changed&after=INDEX&limit=100`.
+/// Query parameters, such as `?order=web-8f3a61c2&device=robot1&event=device_changed&after=INDEX&limit=100`.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

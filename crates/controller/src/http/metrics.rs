@@ -65,7 +65,7 @@ impl Page {
         let ends = ["ready", "cancelled", "failed", "returned"].into_iter().zip(meta.ended);
         let ends = ends.map(|(end, count)| (labels(&[("status", end)]), count));
         self.add("brigade_orders_total", "counter", "Closed orders, by final status.", ends);
-        self.gauge("brigade_orders_open", "Open orders.", kitchen.orders().count() as u64);
+        self.gauge("brigade_orders_open", "Open orders.", kitchen.active_orders().count() as u64);
         self.gauge("brigade_pizzas_open", "Pizzas not yet packed.", meta.open_pizzas.into());
         self.add("brigade_pizzas", "gauge", "Pizzas of open orders, by state.", by_state(kitchen));
         self.counter("brigade_pizzas_packed_total", "Pizzas packed.", meta.packed);
@@ -190,7 +190,7 @@ impl Page {
 /// Counts pizzas by state. Every state has a sample, so that graphs show zeros instead of gaps.
 fn by_state(kitchen: &Kitchen) -> Vec<(String, u64)> {
     let mut counts: BTreeMap<_, u64> = brigade_kitchen::PizzaState::ALL.into_iter().map(|s| (s, 0)).collect();
-    for pizza in kitchen.pizzas() {
+    for pizza in kitchen.pizzas().filter(|pizza| !pizza.is_scheduled) {
         *counts.entry(pizza.state).or_default() += 1;
     }
     counts.into_iter().map(|(state, count)| (labels(&[("state", &super::views::word(&state))]), count)).collect()

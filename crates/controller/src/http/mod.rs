@@ -31,6 +31,7 @@ mod list;
 mod logs;
 mod menu;
 mod metrics;
+mod order_changes;
 mod orders;
 mod origin;
 mod overrides;
@@ -193,6 +194,9 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(history::show))
         .routes(routes!(orders::cancel))
         .routes(routes!(orders::collect))
+        .routes(routes!(order_changes::undo_collection))
+        .routes(routes!(order_changes::replace_items))
+        .routes(routes!(order_changes::cancel_pizza))
         .routes(routes!(pizzas::show))
         .routes(routes!(pizzas::remake))
         .routes(routes!(quotes::explain_pizza))

@@ -8,7 +8,9 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
-use brigade_kitchen::{ArchivedOrder, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply};
+use brigade_kitchen::{
+    ArchivedOrder, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Ticket,
+};
 use brigade_protocol::Id as IdText;
 
 use super::Api;
@@ -39,16 +41,53 @@ pub struct NewOrderBody {
     #[serde(default)]
     #[schema(value_type = Option<u64>, maximum = 86_400_000)]
     pub(super) promise_ms: Option<Millis>,
+    /// Makes this an order for later: the time at which it should be ready, at most 30 days ahead. Excludes `promise_ms`.
+    #[serde(default)]
+    pub(super) ready_at: Option<brigade_web::Timestamp>,
+    /// Short number that staff call out, such as `7`. It need not be unique.
+    #[serde(default)]
+    #[schema(max_length = 16)]
+    display_number: String,
+    /// Name of the guest.
+    #[serde(default)]
+    #[schema(max_length = 100)]
+    guest_name: String,
+    /// The shop's own name for the order, in any format, such as `Shop/0042`.
+    #[serde(default)]
+    #[schema(max_length = 255)]
+    reference: String,
 }
 
 impl NewOrderBody {
-    /// Keeps oversized orders out of the log.
-    pub(super) fn check_items(&self) -> Result<(), Problem> {
-        if !(1..=1_000).contains(&self.items.len()) {
-            return Err(Problem::new(Kind::Invalid, format!("items has {} recipes: use 1 to 1000", self.items.len())));
+    /// Keeps oversized and contradictory orders out of the log.
+    pub(super) fn check(&self) -> Result<(), Problem> {
+        if self.ready_at.is_some() && self.promise_ms.is_some() {
+            return Err(Problem::new(Kind::Invalid, "ready_at and promise_ms exclude each other: send only one"));
         }
-        brigade_kitchen::item::check_order(&self.items, &self.note).map_err(|why| Problem::new(Kind::Invalid, why))
+        self.ticket().check().map_err(|why| Problem::new(Kind::Invalid, why))?;
+        check_items(&self.items, &self.note)
     }
+
+    fn ticket(&self) -> Ticket {
+        Ticket {
+            display_number: self.display_number.clone(),
+            guest_name: self.guest_name.clone(),
+            reference: self.reference.clone(),
+        }
+    }
+
+    fn into_order(self, id: OrderId) -> NewOrder {
+        let (ticket, ready_wall) = (self.ticket(), self.ready_at.map(|time| time.0));
+        let Self { items, note, priority, promise_ms, .. } = self;
+        NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall }
+    }
+}
+
+pub(super) fn check_items(items: &[Item], note: &str) -> Result<(), Problem> {
+    if !(1..=1_000).contains(&items.len()) {
+        return Err(Problem::new(Kind::Invalid, format!("items has {} recipes: use 1 to 1000", items.len())));
+    }
+    brigade_kitchen::item::check_order(items, note).map_err(|why| Problem::new(Kind::Invalid, why))
 }
 
 /// `PUT /v1/orders/{id}`: places an order with a client-supplied ID.
@@ -79,6 +118,7 @@ impl NewOrderBody {
         Kind::UnknownRecipe, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::KitchenDraining,
         Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
         Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
+        Kind::OrderEnded,
     ]))),
 )]
 pub async fn place(
@@ -89,9 +129,8 @@ pub async fn place(
     Json(body): Json<NewOrderBody>,
 ) -> Result<Response, Problem> {
     api.refuse_if_disk_nearly_full(&id)?;
-    body.check_items()?;
-    let NewOrderBody { items, note, priority, promise_ms } = body;
-    let new = NewOrder { id: id.clone(), items, note, priority, promise_ms };
+    body.check()?;
+    let new = body.into_order(id.clone());
     let created = match api.write(requester.context_from_headers()?, Command::PlaceOrder(new)).await? {
         Reply::Placed { created, .. } => created,
         Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
@@ -139,6 +178,7 @@ pub async fn place(
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
         Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
+        Kind::OrderEnded,
     ]))),
 )]
 pub async fn create(
@@ -185,14 +225,17 @@ pub async fn show(
 )]
 pub async fn withdraw(
     state: State<Api>,
+    caller: Caller,
     requester: Requester,
     id: Id<Existing<OrderId>>,
     said: MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
-    cancel(state, requester, id, said).await
+    cancel(state, caller, requester, id, said).await
 }
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an open order.
+///
+/// An unknown ID gets 404, but is remembered for a day. If its order still arrives, it is cancelled at once.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/cancellation",
@@ -205,6 +248,7 @@ pub async fn withdraw(
 )]
 pub async fn cancel(
     State(api): State<Api>,
+    caller: Caller,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,
     MaybeJson(said): MaybeJson<Word>,
@@ -212,7 +256,9 @@ pub async fn cancel(
     let asked = requester.audit_context(&said)?;
     let reason = if asked.reason.is_empty() { format!("cancelled by {}", asked.actor) } else { asked.reason.clone() };
     api.write(asked, Command::CancelOrder { order: id.clone(), reason }).await?;
-    api.find_here(&id, OrderView::open, OrderView::archived).await
+    // If the ID was unknown, another shop may have used it since.
+    let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| OrderView::archived(archived));
+    api.find_here(&id, |_, _, _| None, closed).await?.or(|| unknown(&id))
 }
 
 /// `POST /v1/orders/{id}/collection`: marks a ready order as collected by the customer.

@@ -97,7 +97,7 @@ pub async fn remake(
 /// Returns the current pizza for this item of an open order.
 fn find_current(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
     let order = kitchen.orders().find(|o| o.number == id.order)?;
-    let current = order.pizzas.get(usize::from(id.item))?;
+    let current = order.pizzas.get(order.find_position(id)?)?;
     kitchen.pizza(*current).map(|p| PizzaView::of(p, now))
 }
 
@@ -110,6 +110,18 @@ fn find_open(caller: &Caller, id: PizzaId, kitchen: &Kitchen, now: Millis) -> Op
 pub(super) fn find_open_order<'a>(caller: &Caller, id: PizzaId, kitchen: &'a Kitchen) -> Option<&'a Order> {
     let of_current = kitchen.pizza(id).and_then(|pizza| kitchen.order(&pizza.order));
     of_current.or_else(|| kitchen.orders().find(|o| o.number == id.order)).filter(|order| caller.may_see(order))
+}
+
+/// Returns the ID of the pizza's open or closed order, if the caller may see it.
+pub(super) async fn find_order_id(api: &Api, caller: &Caller, id: PizzaId) -> Result<OrderId, Problem> {
+    let find = |kitchen: &Kitchen, _| find_open_order(caller, id, kitchen).map(|order| order.id.clone());
+    let seen = api.read(super::extract::Consistency::Linearizable, find).await?;
+    if let Some(order) = seen.body {
+        return Ok(order);
+    }
+    api.wait_until_written(seen.index).await?;
+    let visible = find_closed_order(api, id)?.filter(|archived| caller.may_see(&archived.order));
+    visible.map(|archived| archived.order.id).ok_or_else(|| unknown(id))
 }
 
 /// Returns the pizza's order if the order is closed.

@@ -57,6 +57,10 @@ problems! {
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
     /// The order can't be collected in its current status. `order_status` contains that status.
     NotReady = 409 "not-ready" "Order not ready",
+    /// The order's state does not allow this change. `order_status` contains its status.
+    OrderState = 409 "order-state" "Invalid order state",
+    /// The ID belongs to an order that ended more than 15 minutes ago. `order_status` contains its status.
+    OrderEnded = 409 "order-ended" "ID belongs to an earlier order",
     /// The pizza has not been started, or its order is closed. `state` contains the pizza's state.
     NothingToRemake = 409 "nothing-to-remake" "Pizza can't be remade",
     /// The device's current state does not allow this operation. `state` contains that state.
@@ -180,6 +184,17 @@ impl From<Refusal> for Problem {
             Refusal::NotOnMenu { .. } => of(Kind::NotOnMenu),
             Refusal::DeliveryKeyReused { .. } => of(Kind::IdempotencyKeyReused),
             Refusal::IdempotencyKeyReused { order } => of(Kind::IdempotencyKeyReused).with("order", order.as_str()),
+            Refusal::OrderDiffers { order, status, field } => of(Kind::IdempotencyKeyReused)
+                .with("order", order.as_str())
+                .with("order_status", status)
+                .with("field", field),
+            Refusal::OrderEnded { order, status } => {
+                of(Kind::OrderEnded).with("order", order.as_str()).with("order_status", status)
+            }
+            Refusal::OrderState { order, status, hint: _ } => {
+                of(Kind::OrderState).with("order", order.as_str()).with("order_status", status)
+            }
+            Refusal::FullyBooked => of(Kind::CapacityExceeded).retry_after(600),
             Refusal::UnknownOrder { order } => of(Kind::UnknownOrder).with("order", order.as_str()),
             Refusal::PointOfNoReturn { order, status } => {
                 of(Kind::PointOfNoReturn).with("order", order.as_str()).with("order_status", status)

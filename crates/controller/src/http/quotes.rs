@@ -2,8 +2,10 @@
 
 use axum::extract::State;
 
+use brigade_kitchen::booking::check_time;
 use brigade_kitchen::command::PROMISE_MS_MAX;
 use brigade_kitchen::{DeviceId, Kitchen, Millis, PizzaId, Refusal};
+use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 
 use super::Api;
@@ -20,6 +22,8 @@ use super::views::quote::{QuoteView, WhyView};
 pub const PATH: &str = "/v1/quotes";
 
 /// `POST /v1/quotes`: estimates when an order would be ready, without placing it.
+///
+/// With `ready_at`, it also checks that the kitchen has room at that time.
 #[utoipa::path(
     post,
     path = "/v1/quotes",
@@ -27,10 +31,10 @@ pub const PATH: &str = "/v1/quotes";
     tag = "orders",
     request_body = NewOrderBody,
     responses((status = 200, body = QuoteView)),
-    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenOutOfOrder]))),
+    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::KitchenOutOfOrder]))),
 )]
 pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Result<Answer<QuoteView>, Problem> {
-    body.check_items()?;
+    body.check()?;
     if body.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
         return Err(Problem::new(
             Kind::Invalid,
@@ -41,9 +45,15 @@ pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Re
 }
 
 fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteView, Problem> {
-    kitchen.admit_items(&body.items, &[], 0)?;
-    let promise_ms = body.promise_ms.unwrap_or(kitchen.settings().promise_ms);
-    let quote = kitchen.quote(&brigade_kitchen::item::list_recipes(&body.items), body.priority, body.promise_ms);
+    let due_in_ms = body
+        .ready_at
+        .map(|time| check_time(time.0, wall_ms()))
+        .transpose()
+        .map_err(|why| Problem::new(Kind::Invalid, why))?;
+    kitchen.admit_items(&body.items, &[], due_in_ms.unwrap_or(0))?;
+    due_in_ms.map_or(Ok(()), |ms| kitchen.check_room(&body.items, now + ms, None))?;
+    let promise_ms = due_in_ms.or(body.promise_ms).unwrap_or(kitchen.settings().promise_ms);
+    let quote = kitchen.quote(&brigade_kitchen::item::list_recipes(&body.items), body.priority, Some(promise_ms));
     let quote = quote.ok_or_else(|| {
         let detail = format!("the kitchen is {}: see /v1/kitchen", kitchen.status().text());
         Problem::new(Kind::KitchenOutOfOrder, detail).retry_after(30)

@@ -75,13 +75,7 @@ impl Scene {
         }
         let items = vec!["margherita".parse().expect("a valid ID")];
         let id = "o1".parse().expect("a valid ID");
-        scene.apply_in_tenure(Command::PlaceOrder(NewOrder {
-            id,
-            items,
-            note: String::new(),
-            priority: 0,
-            promise_ms: None,
-        }));
+        scene.apply_in_tenure(Command::PlaceOrder(NewOrder::new(id, items)));
         assert_eq!(scene.kitchen.outbox().count(), 1, "robot1 is instructed to begin");
         scene
     }

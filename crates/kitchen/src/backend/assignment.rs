@@ -66,6 +66,12 @@ pub struct AssignedOrder {
     pub priority: i8,
     /// Promised completion time, in milliseconds from now.
     pub promise_ms: Millis,
+    /// Display number, guest name and reference. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub ticket: crate::Ticket,
+    /// For an order for later: the requested time, in milliseconds since 1970. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub ready_wall: Option<u64>,
 }
 
 /// The kitchen's view of the main backend.

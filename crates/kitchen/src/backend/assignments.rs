@@ -93,6 +93,8 @@ impl Kitchen {
             note: assigned.note.clone(),
             priority: assigned.priority,
             promise_ms: Some(assigned.promise_ms),
+            ticket: assigned.ticket.clone(),
+            ready_wall: assigned.ready_wall,
         };
         match self.admit(&new) {
             Ok(()) => {
@@ -151,8 +153,9 @@ impl Kitchen {
         }
         let ahead_max = AHEAD_PER_ROBOT * self.meta.status.prep.up as usize;
         let mut ahead: usize = self.announced_ahead();
-        while ahead < ahead_max {
-            let Some(order) = self.next_to_announce() else { return };
+        // An order for later is queued at the last moment, so it does not wait for the others.
+        while let Some(order) = self.next_to_announce().filter(|order| ahead < ahead_max || order.ready_wall.is_some())
+        {
             ahead += order.pizzas.len();
             let (id, number) = (order.id.clone(), order.assignment.map_or(0, |a| a.number));
             self.queue_backend_news(News::Starting { order: id.clone(), assignment: number });

@@ -36,6 +36,16 @@ pub enum News {
         /// Reason for the cancellation, return or failure.
         reason: Option<String>,
     },
+    /// The items of a backend order have changed, or a change was refused. Since rules version 6.
+    Items {
+        order: OrderId,
+        assignment: u64,
+        status: OrderStatus,
+        items: Vec<crate::Item>,
+        /// Number of the backend's last request that the kitchen has answered.
+        answered: u64,
+        refusal: Option<String>,
+    },
     /// A backend order is about to be started. The kitchen waits until the backend has acknowledged this.
     Starting { order: OrderId, assignment: u64 },
     /// The kitchen has a new status.
@@ -58,7 +68,7 @@ impl News {
     /// report carries the same information.
     fn must_be_kept(&self) -> bool {
         match self {
-            Self::Order { .. } | Self::Starting { .. } => true,
+            Self::Order { .. } | Self::Items { .. } | Self::Starting { .. } => true,
             Self::Kitchen { .. } | Self::Escalation { .. } => false,
         }
     }

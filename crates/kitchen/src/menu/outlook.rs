@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::demand::amount_of;
 use crate::ids::IngredientId;
 use crate::schedule::queue_key;
-use crate::{DeviceId, Kitchen, Millis, Pizza, PizzaState, Recipe};
+use crate::{DeviceId, Kitchen, Millis, Pizza, Recipe};
 
 /// The stock of an ingredient, and its forecast.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,9 +50,12 @@ impl Kitchen {
     fn estimate_starts(&self) -> Vec<(Millis, &Pizza)> {
         let mut starts: Vec<_> = self.list_preparations().map(|pizza| (0, pizza)).collect();
         let Some(rate) = self.present_limit() else { return starts };
-        let mut queued: Vec<_> = self.pizzas.values().filter(|pizza| pizza.state == PizzaState::Queued).collect();
+        let mut queued: Vec<_> = self.pizzas.values().filter(|pizza| pizza.is_in_queue()).collect();
         queued.sort_by_key(|pizza| queue_key(pizza));
         starts.extend((1..).map(|n| n * 3_600_000_000 / rate.milli_per_hour).zip(queued));
+        let scheduled = self.pizzas.values().filter(|pizza| pizza.is_scheduled);
+        starts.extend(scheduled.map(|pizza| (pizza.promised_at.saturating_sub(self.meta.now + pizza.work_ms), pizza)));
+        starts.sort_by_key(|(in_ms, _)| *in_ms);
         starts
     }
 }

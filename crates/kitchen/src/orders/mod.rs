@@ -2,7 +2,10 @@
 //!
 //! Start reading with `advance` in `pizza`: it defines all states of a pizza and the transitions between them.
 
+pub mod changes;
 pub mod food_safety;
+mod identity;
+mod later;
 pub mod order;
 pub mod pizza;
 pub mod placing;
@@ -19,6 +22,7 @@ use crate::schedule::{QueueKey, queue_key};
 use crate::table::{Table, owns_rows};
 use crate::{OrderId, PizzaId};
 
+pub(crate) use identity::EarlyCancellation;
 use order::{Order, Waiting};
 use pizza::{Pizza, PizzaState};
 pub(crate) use queue::Queue;
@@ -91,7 +95,7 @@ impl Pizzas {
         let Some(pizza) = self.rows.get(&id) else { return };
         self.demand.update(pizza);
         let (key, state) = (queue_key(pizza), pizza.state);
-        let is_waiting = state == PizzaState::Queued && pizza.parked.is_none();
+        let is_waiting = pizza.is_in_queue() && pizza.parked.is_none();
         self.forget_key(key);
         match waiting {
             _ if !is_waiting => {}

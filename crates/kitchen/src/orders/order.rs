@@ -9,7 +9,7 @@ use crate::ids::{Millis, OrderId, PizzaId};
 use crate::pizza::{Judgement, PastAttempt, Pizza, PizzaState, Spoiled};
 
 /// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. Once it is in the archive, READY can change to
-/// COLLECTED.
+/// COLLECTED, and back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum OrderStatus {
@@ -124,7 +124,7 @@ pub struct Order {
     pub note: String,
     /// Orders with a higher priority go first.
     pub priority: i8,
-    /// Promised time requested by the client. Used to detect retries.
+    /// Promised time requested by the client. Before rules version 6, a retry had to repeat it.
     pub promise_ms: Option<Millis>,
     pub status: OrderStatus,
     /// Current generation of each item.
@@ -143,10 +143,25 @@ pub struct Order {
     pub reason: Option<String>,
     /// Pizzas discarded while making this order.
     pub discarded: Vec<DiscardedPizza>,
+    /// Display number, guest name and reference. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub ticket: crate::Ticket,
+    /// For an order for later: the requested time, in milliseconds since 1970. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub ready_wall: Option<u64>,
+    /// True until an order for later enters the queue. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_scheduled: bool,
+    /// Changes to the items. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub changes: super::changes::Changes,
+    /// Kitchen time and wall-clock time of the hand-out. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub collected: Option<(Millis, u64)>,
 }
 
 impl Order {
-    /// Returns true if `new` is a retry of the request that placed this order.
+    /// Returns true if `new` repeats the request that placed this order exactly.
     pub fn is_same(&self, new: &NewOrder) -> bool {
         self.assignment.is_none()
             && self.items == new.items

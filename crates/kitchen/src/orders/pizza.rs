@@ -304,6 +304,9 @@ pub struct Pizza {
     pub custody: Custody,
     /// Promised completion time, in kitchen time.
     pub promised_at: Millis,
+    /// True until its order, which is for later, enters the queue. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub is_scheduled: bool,
     /// Priority, inherited from the order.
     pub priority: i8,
     /// Total processing time, excluding waits. Taken from the recipe when the order was placed.
@@ -356,6 +359,7 @@ impl Pizza {
             since: now,
             custody: Custody::None,
             promised_at: order.promised_at,
+            is_scheduled: order.is_scheduled,
             priority: order.priority,
             work_ms,
             stale_at: None,
@@ -379,6 +383,16 @@ impl Pizza {
     /// Returns the item as it was ordered.
     pub fn item(&self) -> Item {
         self.custom.as_deref().cloned().unwrap_or_else(|| self.recipe.clone().into())
+    }
+
+    /// Returns true if the pizza has not been started, and is not scheduled for later.
+    pub fn is_in_queue(&self) -> bool {
+        self.state == PizzaState::Queued && !self.is_scheduled
+    }
+
+    /// Returns true if the pizza counts towards `Meta::open_pizzas`.
+    pub(crate) fn is_open(&self) -> bool {
+        self.state != PizzaState::Packed && !self.is_scheduled
     }
 
     /// Returns the lane that holds the pizza, if any.

@@ -19,13 +19,13 @@ impl Kitchen {
         archive: &dyn Archive,
     ) -> Result<Reply, Refusal> {
         if let Some(known) = self.known_order(&new.id, archive) {
-            if known.is_same(new) {
-                return Ok(Reply::Placed { number: known.number, created: false });
-            }
-            return Err(Refusal::IdempotencyKeyReused { order: new.id.clone() });
+            return self.check_retry(&known, new).map(|()| Reply::Placed { number: known.number, created: false });
         }
         self.admit(new)?;
-        self.add_order(new, None, placed_by);
+        self.add_order(new, None, placed_by.clone());
+        if let Some(reason) = self.take_early_cancellation(&new.id, placed_by) {
+            self.cancel_order(&new.id, &reason, archive)?;
+        }
         Ok(Reply::Placed { number: self.meta.index, created: true })
     }
 
@@ -43,6 +43,9 @@ impl Kitchen {
         let count = pizzas.len() as u32;
         self.event(Event::OrderAccepted { order: order.id.clone(), pizzas: count, source: order.source });
         self.report_order_status(&order);
+        if order.is_scheduled {
+            self.meta.review_at = Some(now);
+        }
         // Insert the order first, because each pizza is indexed by the `Waiting` state of its order.
         self.orders.insert(order);
         for pizza in pizzas {
@@ -66,36 +69,52 @@ impl Kitchen {
             pizzas: Vec::with_capacity(new.items.len()),
             placed_at: now,
             placed_wall: self.meta.wall,
-            promised_at: now + new.promise_ms.unwrap_or(self.settings().promise_ms),
+            promised_at: now + self.compute_due_in_ms(new),
             ended_at: None,
             ended_wall: None,
             reason: None,
             discarded: Vec::new(),
+            ticket: new.ticket.clone(),
+            // The backend's value is not checked against this kitchen's clock, and must not overflow when times are added to it.
+            ready_wall: new.ready_wall.map(|wall| wall.min(u64::MAX / 2)),
+            is_scheduled: new.ready_wall.is_some(),
+            changes: Default::default(),
+            collected: None,
         }
     }
 
     /// Checks that the kitchen can accept this order.
     pub(crate) fn admit(&self, new: &NewOrder) -> Result<(), Refusal> {
         self.check_new_id(new.id.as_str())?;
-        let most = self.settings().pizzas_per_order_max;
-        if new.items.is_empty() || new.items.len() as u32 > most {
-            let what = format!("an order must have 1 to {most} pizzas, this one has {}", new.items.len());
-            return Err(Refusal::Invalid { what });
-        }
-        if new.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
+        self.check_item_count(&new.items)?;
+        new.ticket.check().map_err(|what| Refusal::Invalid { what })?;
+        if new.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) && new.ready_wall.is_none() {
             return Err(Refusal::Invalid { what: format!("promise_ms must not exceed one day: {PROMISE_MS_MAX}") });
         }
         crate::item::check_note(&new.note).map_err(|what| Refusal::Invalid { what })?;
-        self.admit_items(&new.items, &[], 0)?;
+        self.admit_items(&new.items, &[], new.ready_wall.map_or(0, |_| self.compute_due_in_ms(new)))?;
         if self.meta.draining {
             return Err(Refusal::Draining);
         }
-        let max = self.settings().open_pizzas_max;
-        let open = self.meta.open_pizzas;
-        if open + new.items.len() as u32 > max {
-            return Err(Refusal::CapacityExceeded { open, max });
+        if let Some(ready_wall) = new.ready_wall {
+            return self.admit_for_later(new, ready_wall);
         }
+        self.check_open_pizzas(new.items.len())?;
         self.admit_in_time(new)
+    }
+
+    pub(super) fn check_item_count(&self, items: &[crate::Item]) -> Result<(), Refusal> {
+        let most = self.settings().pizzas_per_order_max;
+        if items.is_empty() || items.len() as u32 > most {
+            let what = format!("an order must have 1 to {most} pizzas, this one has {}", items.len());
+            return Err(Refusal::Invalid { what });
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_open_pizzas(&self, more: usize) -> Result<(), Refusal> {
+        let (open, max) = (self.meta.open_pizzas, self.settings().open_pizzas_max);
+        if open + more as u32 > max { Err(Refusal::CapacityExceeded { open, max }) } else { Ok(()) }
     }
 
     /// Refuses an order that would be ready much later than promised. The refusal contains the estimated completion time.
@@ -144,6 +163,8 @@ impl Kitchen {
             status => return Err(Refusal::NotReady { order: id.clone(), status: status.as_str().to_owned() }),
         }
         archived.order.status = OrderStatus::Collected;
+        archived.order.collected =
+            (self.rules() >= crate::Rules::ORDER_CHANGES).then_some((self.meta.now, self.meta.wall));
         self.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
         self.announce_order(&archived.order);
         Ok(Reply::Done)
@@ -163,6 +184,7 @@ impl Kitchen {
         let Some(mut order) = self.orders.remove(id) else { return };
         order.status = status;
         order.reason = reason;
+        order.is_scheduled = false;
         order.ended_at = Some(self.meta.now);
         order.ended_wall = Some(self.meta.wall);
         let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| self.take_pizza(*p)).collect();
@@ -182,6 +204,7 @@ impl Kitchen {
         self.announce_order(&order);
         let number_key = archive_number_key(order.number);
         self.scratch.archive.push(Row { key: number_key, value: Some(id.as_str().as_bytes().to_vec()) });
+        self.postpone_deletion(&order);
         let archived = ArchivedOrder { order, pizzas };
         self.record_pizzas(&archived);
         self.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
@@ -199,12 +222,13 @@ impl Kitchen {
     /// Returns the time at which `return_orders` is due, or None if the kitchen can cook or has no orders to return.
     pub(crate) fn return_due_at(&self) -> Option<Millis> {
         let since = self.meta.out_of_order_since?;
-        self.orders.values().any(Order::is_returnable).then(|| since + self.settings().return_after_ms)
+        self.orders.values().any(|o| self.should_return(o)).then(|| since + self.settings().return_after_ms)
     }
 
     /// Hands unstarted backend orders back to the backend, so that other kitchens can make them. Local orders are unaffected.
     pub(crate) fn return_orders(&mut self) {
-        let orders: Vec<OrderId> = self.orders.values().filter(|o| o.is_returnable()).map(|o| o.id.clone()).collect();
+        let orders: Vec<OrderId> =
+            self.orders.values().filter(|o| self.should_return(o)).map(|o| o.id.clone()).collect();
         let why = format!("the kitchen is {}", self.meta.status.text());
         for id in orders {
             self.abandon_order(&id, OrderStatus::Returned, &why);
@@ -221,7 +245,7 @@ impl Kitchen {
         }
     }
 
-    fn announce_order(&mut self, order: &Order) {
+    pub(super) fn announce_order(&mut self, order: &Order) {
         self.event(Event::OrderChanged { order: order.id.clone(), status: order.status });
         self.report_order_status(order);
     }

@@ -13,7 +13,7 @@ const PACKED_RECENT: usize = 16;
 impl Kitchen {
     pub(super) fn add_pizza(&mut self, mut pizza: Pizza) {
         (pizza.uses, pizza.allergens) = self.find_contents(&pizza);
-        self.meta.open_pizzas += 1;
+        self.meta.open_pizzas += u32::from(pizza.is_open());
         let waiting = self.waiting_of(&pizza);
         self.pizzas.insert(pizza, waiting);
     }
@@ -22,7 +22,7 @@ impl Kitchen {
     pub(super) fn take_pizza(&mut self, id: PizzaId) -> Option<Pizza> {
         self.consume_ingredients(id);
         let pizza = self.pizzas.remove(id)?;
-        if pizza.state != PizzaState::Packed {
+        if pizza.is_open() {
             self.meta.open_pizzas -= 1;
         }
         Some(pizza)
@@ -123,7 +123,8 @@ impl Kitchen {
     fn remake(&mut self, old: &Pizza) -> PizzaId {
         let id = old.id.remade();
         let order = self.orders.get_mut(&old.order).expect("an open pizza's order is in the state");
-        order.pizzas[usize::from(id.item)] = id;
+        let position = order.find_position(id).expect("an open pizza's item is in its order");
+        order.pizzas[position] = id;
         let mut pizza = Pizza::new(id, order, old.item(), old.work_ms, self.meta.now);
         pizza.failed_on = old.failed_on.clone();
         let give_up = id.generation >= self.settings().remakes_max || self.failed_on_two_devices_of_same_kind(&pizza);

@@ -171,6 +171,7 @@ fn describe(command: &Command) -> Option<Description> {
         Command::TakeAssignment(new) => Some(("place_order", format!("orders/{}", new.id), items(&new.items))),
         Command::CancelOrder { order, .. } => plain("cancel_order", format!("orders/{order}")),
         Command::CollectOrder { order } => plain("collect_order", format!("orders/{order}")),
+        Command::ChangeOrder { order, change } => Some(describe_order_change(format!("orders/{order}"), change)),
         Command::PutRecipe { recipe } => plain("put_recipe", format!("recipes/{}", recipe.id)),
         Command::ChangeMenu(change) => Some(change.describe()),
         Command::Configure { .. } => plain("put_settings", "kitchen/settings".to_owned()),
@@ -206,6 +207,15 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue
         | Command::FollowBackend(_) => None,
+    }
+}
+
+fn describe_order_change(object: String, change: &crate::OrderChange) -> Description {
+    use crate::OrderChange::{BackendItems, CancelPizza, Items, UndoCollection};
+    match change {
+        Items { items: list, .. } | BackendItems { items: list, .. } => ("change_order", object, items(list)),
+        CancelPizza { pizza } => ("cancel_pizza", object, pizza.to_string()),
+        UndoCollection => ("undo_collection", object, String::new()),
     }
 }
 

@@ -250,10 +250,17 @@ impl Kitchen {
         }
     }
 
-    /// Explains why a pizza from a backend order can't be started yet. Returns None if the backend is not the cause.
+    /// Explains why a pizza can't be started yet. Returns None unless the cause is the order's time or the backend.
     fn why_not_begun(&self, pizza: &Pizza) -> Option<Explanation> {
         let order = self.orders.get(&pizza.order)?;
         let id = pizza.id;
+        if order.is_scheduled {
+            return Some(why(
+                "scheduled",
+                format!("{id} belongs to an order for later, and will be started in time"),
+                None,
+            ));
+        }
         if !self.lease_allows(id) {
             let text = format!(
                 "{id} is waiting: the assignment lease has expired, so the backend may have reassigned the order"

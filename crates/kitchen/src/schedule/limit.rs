@@ -5,7 +5,7 @@
 //! m_k. The bound is the largest of these values and the longest single job. (Santos, Hunsucker and Deal, "Global lower bounds
 //! for flow shops with multiple processors", EJOR 80, 1995.)
 
-use crate::{Conveyor, Kitchen, Millis, PizzaState, Recipe};
+use crate::{Conveyor, Kitchen, Millis, Recipe};
 
 /// Number of waiting pizzas used as a sample of the whole queue.
 const MIX_MAX: usize = 64;
@@ -223,7 +223,7 @@ impl Kitchen {
     /// Returns the steady-state throughput for the pizzas at the head of the queue. If the queue is empty, assumes one pizza of
     /// each recipe.
     pub fn present_limit(&self) -> Option<SteadyRate> {
-        let waiting = self.pizzas.values().filter(|p| p.state == PizzaState::Queued).take(MIX_MAX);
+        let waiting = self.pizzas.values().filter(|p| p.is_in_queue()).take(MIX_MAX);
         let mut mix: Mix = waiting.filter_map(|p| self.recipes.get(&p.recipe)).collect();
         if mix.pizzas == 0 {
             mix = self.recipes().collect();

@@ -16,12 +16,14 @@ pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 pub const DEAR: &str = "derived indexes follow the rows";
 
 /// All invariants with their names.
-pub const ALL: [(&str, Invariant); 17] = [
+pub const ALL: [(&str, Invariant); 19] = [
     ("a pizza has at most one custodian", one_custodian),
     ("a lane has at most one pizza", one_pizza_per_lane),
     ("a step has at most one unfenced attempt", one_attempt_per_step),
     ("no device works on two attempts of one lane", one_attempt_per_lane),
     ("an item has exactly one open pizza, the present generation", one_pizza_per_item),
+    ("an item keeps its number, and no number is reused", item_numbers_are_unique),
+    ("an order for later waits untouched, and will be reviewed", scheduled_orders_wait),
     ("nothing is loaded without a reserved exit", exit_before_entry),
     ("nothing that stayed in its oven too long goes to a guest", no_burnt_pizza_continues),
     ("at most one robot works at each end of a conveyor", one_robot_per_belt_end),
@@ -107,14 +109,41 @@ fn one_pizza_per_item(k: &Kitchen) -> Result<(), String> {
     for order in k.orders.values() {
         for (item, id) in order.pizzas.iter().enumerate() {
             listed += 1;
-            let right = usize::from(id.item) == item && id.order == order.number;
-            if !right || k.pizzas.get(id).is_none_or(|p| p.order != order.id) {
+            let right = id.order == order.number && order.items.len() == order.pizzas.len();
+            if !right || k.pizzas.get(id).is_none_or(|p| p.order != order.id || p.item() != order.items[item]) {
                 return Err(format!("item {item} of {} is {id}, and the state lacks it", order.id));
             }
         }
     }
     if listed != k.pizzas.len() {
         return Err(format!("{} pizzas for {listed} items", k.pizzas.len()));
+    }
+    Ok(())
+}
+
+fn item_numbers_are_unique(k: &Kitchen) -> Result<(), String> {
+    for order in k.orders.values() {
+        let mut numbers: Vec<u16> =
+            order.pizzas.iter().map(|id| id.item).chain(order.changes.removed.keys().copied()).collect();
+        numbers.sort_unstable();
+        if order.pizzas.is_empty() || !numbers.iter().copied().eq(0..numbers.len() as u16) {
+            return Err(format!(
+                "{} has {} pizzas, and has used the numbers {numbers:?}",
+                order.id,
+                order.pizzas.len()
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn scheduled_orders_wait(k: &Kitchen) -> Result<(), String> {
+    for pizza in k.pizzas.values() {
+        let is_scheduled = k.orders.get(&pizza.order).is_some_and(|order| order.is_scheduled);
+        let waits = pizza.state == PizzaState::Queued && k.meta.review_at.is_some();
+        if pizza.is_scheduled != is_scheduled || (is_scheduled && !waits) {
+            return Err(format!("{} is {:?}, and the next review is at {:?}", pizza.id, pizza.state, k.meta.review_at));
+        }
     }
     Ok(())
 }
@@ -212,7 +241,7 @@ fn indexes_match_rows(k: &Kitchen) -> Result<(), String> {
     if again != *k {
         return Err("the rows give another kitchen".to_owned());
     }
-    let open = k.pizzas.values().filter(|p| p.state != PizzaState::Packed).count();
+    let open = k.pizzas.values().filter(|p| p.is_open()).count();
     if open != k.meta.open_pizzas as usize {
         return Err(format!("{open} pizzas are open, the count says {}", k.meta.open_pizzas));
     }

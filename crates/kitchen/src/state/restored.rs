@@ -34,7 +34,7 @@ impl Kitchen {
         for (order, number) in orders.into_iter().zip(first..) {
             self.restart_order(order, number, &mut old);
         }
-        let open = self.pizzas.values().filter(|p| p.state != PizzaState::Packed).count();
+        let open = self.pizzas.values().filter(|p| p.is_open()).count();
         self.meta.open_pizzas = open as u32;
         self.review_stock();
         // Round-trip the state through its rows to rebuild all derived data.

@@ -6,11 +6,14 @@
 
 use crate::food_safety;
 use crate::order::{archive_key, archive_number_key, number_of};
-use crate::rows::Row;
-use crate::{Archive, Kitchen, OrderId, Rules};
+use crate::placing::archived_order;
+use crate::rows::{Row, decode, encode};
+use crate::{Archive, Kitchen, Order, OrderId, Rules};
 
 /// Maximum number of deletions per log entry, counted separately for orders and records.
 const DELETED_MAX: usize = 4;
+/// Prefix of the archive keys that list the orders for later by the log index at which they were closed.
+const POSTPONED: &[u8] = b"l/";
 
 impl Kitchen {
     /// Deletes the oldest orders and records if there are too many, but only a few at a time.
@@ -18,25 +21,63 @@ impl Kitchen {
         if self.rules() < Rules::RETENTION {
             return;
         }
+        self.delete_postponed_order(archive);
         for _ in 0..DELETED_MAX {
             self.delete_oldest_order(archive);
             self.delete_oldest_record();
         }
     }
 
-    fn delete_oldest_order(&mut self, archive: &dyn Archive) {
+    /// An order for later has an old number by the time it is closed. It is therefore kept as long as an order that is placed now.
+    pub(crate) fn postpone_deletion(&mut self, order: &Order) {
+        if order.ready_wall.is_some() {
+            let key = [POSTPONED, &self.meta.index.to_be_bytes(), &order.number.to_be_bytes()].concat();
+            self.scratch.archive.push(Row { key, value: Some(encode(&(self.meta.index, order.number, &order.id))) });
+        }
+    }
+
+    fn has_too_many_orders(&self) -> bool {
         let max = self.settings().archive_orders_max;
-        let kept = self.meta.ended.iter().sum::<u64>() - self.meta.orders_let_go;
-        if max == 0 || kept <= u64::from(max) {
+        max > 0 && self.meta.ended.iter().sum::<u64>() - self.meta.orders_let_go > u64::from(max)
+    }
+
+    fn delete_postponed_order(&mut self, archive: &dyn Archive) {
+        let first = self.has_too_many_orders().then(|| archive.next(POSTPONED)).flatten();
+        let Some((key, value)) = first.filter(|(key, _)| key.starts_with(POSTPONED)) else { return };
+        let (closed, number, id): (u64, u64, OrderId) = decode(&value).expect("only this module writes such rows");
+        if self.find_oldest_order(archive).is_some_and(|(oldest, _)| oldest < closed) {
             return;
         }
+        self.meta.orders_let_go += 1;
+        // An order that was returned and assigned again has a newer row under the same ID.
+        let is_current = archived_order(archive, &id).is_some_and(|archived| archived.order.number == number);
+        let keys = [key, archive_number_key(number)].into_iter().chain(is_current.then(|| archive_key(&id)));
+        self.scratch.archive.extend(keys.map(|key| Row { key, value: None }));
+    }
+
+    fn find_oldest_order(&self, archive: &dyn Archive) -> Option<(u64, Option<OrderId>)> {
+        let (key, id) = archive.next(&archive_number_key(self.meta.orders_let_go_upto))?;
+        Some((number_of(&key)?, String::from_utf8(id).ok().and_then(|id| OrderId::try_from(id).ok())))
+    }
+
+    fn delete_oldest_order(&mut self, archive: &dyn Archive) {
         // The order that this entry archives is not in the archive yet, but it is never the oldest.
-        let Some((key, id)) = archive.next(&archive_number_key(self.meta.orders_let_go_upto)) else { return };
-        let Some(number) = number_of(&key) else { return };
+        let Some((number, id)) = self.has_too_many_orders().then(|| self.find_oldest_order(archive)).flatten() else {
+            return;
+        };
+        let archived = id.as_ref().and_then(|id| archived_order(archive, id));
+        if archived.is_some_and(|archived| archived.order.ready_wall.is_some()) {
+            self.meta.orders_let_go_upto = number;
+            return;
+        }
+        // Orders for later that were closed before this one was placed go first.
+        let own_turn = [POSTPONED, &number.to_be_bytes()].concat();
+        if archive.next(POSTPONED).is_some_and(|(key, _)| key < own_turn) {
+            return;
+        }
         self.meta.orders_let_go += 1;
         self.meta.orders_let_go_upto = number;
-        self.scratch.archive.push(Row { key, value: None });
-        let id = String::from_utf8(id).ok().and_then(|id| OrderId::try_from(id).ok());
+        self.scratch.archive.push(Row { key: archive_number_key(number), value: None });
         self.scratch.archive.extend(id.map(|id| Row { key: archive_key(&id), value: None }));
     }
 

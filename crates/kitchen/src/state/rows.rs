@@ -79,6 +79,7 @@ enum RowKey {
     Stock,
     Refill,
     Order,
+    EarlyCancellation,
     Pizza,
     Attempt,
     Device,
@@ -92,7 +93,7 @@ enum RowKey {
 }
 
 impl RowKey {
-    const ALL: [Self; 17] = [
+    const ALL: [Self; 18] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -100,6 +101,7 @@ impl RowKey {
         Self::Stock,
         Self::Refill,
         Self::Order,
+        Self::EarlyCancellation,
         Self::Pizza,
         Self::Attempt,
         Self::Device,
@@ -121,6 +123,7 @@ impl RowKey {
             Self::Stock => b'g',
             Self::Refill => b'n',
             Self::Order => b'o',
+            Self::EarlyCancellation => b'c',
             Self::Pizza => b'p',
             Self::Attempt => b'a',
             Self::Device => b'd',
@@ -189,6 +192,7 @@ macro_rules! each_table {
         $do!(Stock, stock);
         $do!(Refill, refills);
         $do!(Order, orders);
+        $do!(EarlyCancellation, early_cancellations);
         $do!(Pizza, pizzas);
         $do!(Attempt, attempts);
         $do!(Device, devices);

@@ -26,6 +26,7 @@ enum Due {
     Incident(u64),
     Instruction(crate::InstructionId),
     Return,
+    Review,
     Replan,
 }
 
@@ -65,6 +66,7 @@ impl Kitchen {
                 .map(|i| (i.created_at + i.ttl_ms, Due::Instruction(i.id))),
         );
         all.extend(self.return_due_at().map(|at| (at, Due::Return)));
+        all.extend(self.meta.review_at.map(|at| (at, Due::Review)));
         all.extend(self.meta.replan_at.map(|at| (at, Due::Replan)));
         all
     }
@@ -159,6 +161,7 @@ impl Kitchen {
                 self.expire_instruction(id);
             }
             Due::Return => self.return_orders(),
+            Due::Review => self.review_scheduled_orders(),
             Due::Replan => {}
         }
     }

@@ -30,7 +30,7 @@ fn put_recipe(id: &str) -> Command {
 /// Sends an order, a transfer, a refused request and two requests that change nothing.
 fn flood(replica: &mut Replica, round: u32) {
     let (id, items) = (format!("o{round}").parse().unwrap(), vec!["plain".parse().unwrap()]);
-    request(replica, Command::PlaceOrder(NewOrder { id, items, note: String::new(), priority: 0, promise_ms: None }));
+    request(replica, Command::PlaceOrder(NewOrder::new(id, items)));
     request(replica, Command::NoteAct { act: Act::Transfer { to: Some(99) }, refused: None });
     request(replica, Command::CancelOrder { order: "unknown".parse().unwrap(), reason: String::new() });
     request(replica, Command::Drain { draining: false });

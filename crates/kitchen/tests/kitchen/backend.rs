@@ -29,6 +29,7 @@ fn hold(line: &mut Line, held: bool) {
 
 fn news(line: &Line) -> Vec<String> {
     let word = |news: &News| match news {
+        News::Items { order, .. } => format!("{order} changed"),
         News::Order { order, assignment, status, .. } => format!("{order}/{assignment} {}", status.as_str()),
         News::Starting { order, assignment } => format!("{order}/{assignment} STARTING"),
         News::Kitchen { status } => status.clone(),

@@ -235,6 +235,8 @@ impl Line {
             note: String::new(),
             priority: 0,
             promise_ms: 1_800_000,
+            ticket: Default::default(),
+            ready_wall: None,
         };
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, ..BackendAnswer::default() }));
@@ -309,8 +311,7 @@ impl Line {
     /// Places a local order for these recipes.
     pub fn order(&mut self, id: &str, items: &[&str]) -> Reply {
         let items = items.iter().map(|r| r.parse().expect("a valid ID")).collect();
-        let new =
-            NewOrder { id: id.parse().expect("a valid ID"), items, note: String::new(), priority: 0, promise_ms: None };
+        let new = NewOrder::new(id.parse().expect("a valid ID"), items);
         let order = new.id.clone();
         let reply = self.request(Command::PlaceOrder(new));
         if matches!(reply, Reply::Placed { created: true, .. }) {

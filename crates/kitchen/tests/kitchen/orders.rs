@@ -38,9 +38,9 @@ fn repeated_order_request_returns_same_order_number() {
 fn reused_order_id_with_different_content_is_refused() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
-    assert!(matches!(refused(line.order("o1", &["plain", "plain"])), Refusal::IdempotencyKeyReused { .. }));
+    assert!(matches!(refused(line.order("o1", &["plain", "plain"])), Refusal::OrderDiffers { .. }));
     line.until("it is ready", |l| l.end_of("o1").is_some());
-    assert!(matches!(refused(line.order("o1", &["seen"])), Refusal::IdempotencyKeyReused { .. }));
+    assert!(matches!(refused(line.order("o1", &["seen"])), Refusal::OrderDiffers { .. }));
     line.assert_sound();
 }
 
@@ -133,7 +133,7 @@ fn cancelling_packed_order_is_refused() {
     line.order("o1", &["plain"]);
     line.until("it is ready", |l| l.end_of("o1").is_some());
     assert!(matches!(refused(line.cancel("o1")), Refusal::PointOfNoReturn { .. }));
-    assert!(matches!(refused(line.cancel("o7")), Refusal::UnknownOrder { .. }));
+    assert_eq!(line.cancel("o7"), Reply::Unchanged);
     line.assert_sound();
 }
 
@@ -143,7 +143,15 @@ fn orders_start_by_priority_and_then_by_promised_time() {
     for (id, priority, promise_ms) in [("late", 0, 900_000), ("soon", 0, 100_000), ("vip", 5, 900_000)] {
         let items = vec!["plain".parse().expect("a valid ID")];
         let id = id.parse().expect("a valid ID");
-        let new = NewOrder { id, items, note: String::new(), priority, promise_ms: Some(promise_ms) };
+        let new = NewOrder {
+            id,
+            items,
+            note: String::new(),
+            priority,
+            promise_ms: Some(promise_ms),
+            ticket: Default::default(),
+            ready_wall: None,
+        };
         line.request(Command::PlaceOrder(new));
     }
     line.pass(200_000);

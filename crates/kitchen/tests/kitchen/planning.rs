@@ -22,6 +22,8 @@ fn place(line: &mut Line, id: &str, items: &[&str], promise_ms: u64) -> Reply {
         note: String::new(),
         priority: 0,
         promise_ms: Some(promise_ms),
+        ticket: Default::default(),
+        ready_wall: None,
     };
     line.request(Command::PlaceOrder(new))
 }

@@ -17,13 +17,7 @@ fn id(name: &str) -> OrderId {
 
 fn place(name: &str) -> Command {
     let item = "margherita".parse().unwrap();
-    Command::PlaceOrder(NewOrder {
-        id: id(name),
-        items: vec![item],
-        note: String::new(),
-        priority: 0,
-        promise_ms: None,
-    })
+    Command::PlaceOrder(NewOrder::new(id(name), vec![item]))
 }
 
 async fn propose(cluster: &Cluster, command: Command) -> u64 {

@@ -74,12 +74,17 @@ impl<'a> Link<'a> {
     }
 
     async fn read_from(&self, url: &str) -> Result<Seen, String> {
+        let kitchen = self.ask(url, "/v1/kitchen?consistency=stale").await?;
+        // Earlier releases know neither orders for later nor this filter.
+        let status = if kitchen["scheduled_orders"].is_null() { "open" } else { "active" };
         Ok(Seen {
             url: url.to_owned(),
             cluster: self.ask(url, "/v1/cluster").await?,
-            kitchen: self.ask(url, "/v1/kitchen?consistency=stale").await?,
+            kitchen,
             devices: self.ask(url, "/v1/devices?consistency=stale").await?,
-            orders: self.ask(url, "/v1/orders?status=open&order=oldest&limit=100&consistency=stale").await?,
+            orders: self
+                .ask(url, &format!("/v1/orders?status={status}&order=oldest&limit=100&consistency=stale"))
+                .await?,
             incidents: self.ask(url, "/v1/incidents?open=true&consistency=stale").await?,
             statistics: self.ask(url, "/v1/statistics?consistency=stale").await?,
             is_cut_off: self.client.read(url, "/readyz", TIMEOUT).await.is_err(),

@@ -12,6 +12,8 @@ use crate::{Answer, Ask, Call, History, calls};
 pub(super) struct Order {
     pub(super) number: u64,
     items: usize,
+    /// Numbers of the items when the order had ended. Empty if they were not recorded.
+    pub(super) final_items: Vec<u32>,
     /// Line number of the response that accepted the order, or 0 if there is none.
     accepted: usize,
     /// Final status, and the line number of the response that reported it.
@@ -56,10 +58,11 @@ fn record_answer(orders: &mut BTreeMap<String, Order>, call: &Call<'_>) -> Resul
             (known.number, known.items, known.seen) = (*number, items.len(), line.max(known.seen));
             known.accepted = if known.accepted == 0 { line } else { known.accepted };
         }
-        (Ask::Show { order, stale: false }, Answer::Shown { status, .. }) => {
+        (Ask::Show { order, stale: false }, Answer::Shown { status, items, .. }) => {
             let known = orders.entry(order.clone()).or_default();
             known.seen = line;
             if let Some(end) = end_of(status) {
+                known.final_items = items.iter().map(|(number, _)| *number).collect();
                 let before = known.end.get_or_insert((end.to_owned(), line));
                 if before.0 != end {
                     let why = format!("order {order} ended as {}, and later as {end}", before.0);
@@ -100,7 +103,9 @@ fn delivered(history: &History) -> Result<BTreeMap<(u64, u32), usize>, Violation
 
 fn judge_order(id: &str, order: &Order, delivered: &BTreeMap<(u64, u32), usize>) -> Result<(), Violation> {
     let Some((end, line)) = order.end.as_ref().filter(|_| order.accepted > 0) else { return Ok(()) };
-    let missing = (0..order.items as u32).find(|item| !delivered.contains_key(&(order.number, *item)));
+    let items =
+        if order.final_items.is_empty() { (0..order.items as u32).collect() } else { order.final_items.clone() };
+    let missing = items.into_iter().find(|item| !delivered.contains_key(&(order.number, *item)));
     match missing.filter(|_| end == "READY") {
         Some(item) => Err(Violation::new(format!("order {id} is READY, but its item {item} was not packed"), [*line])),
         None => Ok(()),

@@ -168,6 +168,49 @@ mod tests {
         assert!(!holds(&[calls[0].clone(), calls[1].clone(), call(3, 5, 6, show(), shown("READY"))]));
     }
 
+    fn holds_in_sequence<const N: usize>(steps: [(Ask, Answer); N]) -> bool {
+        let calls = (1..).zip(steps).map(|(n, (ask, answer))| call(n, 2 * n, 2 * n + 1, ask, answer));
+        holds(&calls.collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn forgotten_early_cancellation_is_detected() {
+        let ends_as = |status| {
+            holds_in_sequence([
+                (cancel(), refused("unknown-order", None)),
+                (place("quick"), placed(true)),
+                (show(), shown(status)),
+            ])
+        };
+        assert!(ends_as("CANCELLED") && !ends_as("ACCEPTED"));
+    }
+
+    #[test]
+    fn lost_undo_is_detected() {
+        let undo = || (Ask::UndoCollection { order: "a".into() }, Answer::Done);
+        let ends_as = |status| {
+            holds_in_sequence([
+                (place("quick"), placed(true)),
+                (collect(), Answer::Done),
+                undo(),
+                (show(), shown(status)),
+            ])
+        };
+        assert!(ends_as("READY") && !ends_as("COLLECTED"));
+    }
+
+    #[test]
+    fn lost_or_doubled_change_is_detected() {
+        let ends_with = |count| {
+            let change = (Ask::Change { order: "a".into(), items: vec!["quick".into(); 3] }, Answer::Done);
+            let cancel =
+                (Ask::CancelPizza { order: "a".into(), pizza: "5.0.0".into(), recipe: "quick".into() }, Answer::Done);
+            let shown = Answer::Shown { number: 5, status: "READY".into(), items: vec![(1, "quick".into()); count] };
+            holds_in_sequence([(place("quick"), placed(true)), change, cancel.clone(), cancel, (show(), shown)])
+        };
+        assert_eq!([1, 2, 3].map(ends_with), [false, true, false]);
+    }
+
     #[test]
     fn order_created_twice_is_detected() {
         assert!(!holds(&[call(1, 1, 2, place("quick"), placed(true)), call(2, 3, 4, place("quick"), placed(true)),]));

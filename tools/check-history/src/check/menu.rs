@@ -40,7 +40,7 @@ impl Model for Dish {
         let is_sold_out = self.is_marked || self.level == Some(0);
         let ordered = Self { is_ordered: true, ..self.clone() };
         let is_possible = match (call.ask, call.answer) {
-            (_, Some(Answer::Shown { number, status })) => self.may_show(status, *number),
+            (_, Some(Answer::Shown { number, status, .. })) => self.may_show(status, *number),
             (_, Some(Answer::Refused { problem, .. })) => match problem.as_str() {
                 "sold-out" => is_sold_out || (self.is_ordered && self.level.is_some()),
                 "unknown-recipe" => self.is_removed,
@@ -104,7 +104,8 @@ mod tests {
     #[test]
     fn delivery_added_twice_or_lost_is_detected() {
         let deliver = |answer| (about(MenuAsk::Deliver { id: "d1".to_owned(), amount: 5 }), answer);
-        let show = |number| (about(MenuAsk::Show), Answer::Shown { number, status: "COUNTED".to_owned() });
+        let show =
+            |number| (about(MenuAsk::Show), Answer::Shown { number, status: "COUNTED".to_owned(), items: Vec::new() });
         let check = |left| holds(vec![deliver(unknown()), deliver(Answer::Done), show(left)]);
         assert_eq!([0, 5, 10].map(check), [false, true, false]);
     }

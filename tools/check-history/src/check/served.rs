@@ -32,8 +32,12 @@ pub(super) fn nothing_unfit_is_served(history: &History) -> Result<(), Violation
             last.insert(item, (generation, verdict));
         }
     }
-    for ((number, _), (_, verdict)) in last {
-        if let (Some((id, seen)), Some((pizza, packed, at, bad))) = (ready.get(&number), verdict) {
+    let was_cancelled =
+        |id: &String, item| !orders[id].final_items.is_empty() && !orders[id].final_items.contains(&item);
+    for ((number, item), (_, verdict)) in last {
+        if let (Some((id, seen)), Some((pizza, packed, at, bad))) = (ready.get(&number), verdict)
+            && !was_cancelled(id, item)
+        {
             let why = format!("order {id} is READY with pizza {pizza}, which {} recorded as {}", bad.device, bad.event);
             return Err(Violation::new(why, [packed.min(at), packed.max(at), *seen]));
         }

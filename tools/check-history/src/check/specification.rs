@@ -1,6 +1,8 @@
 //! Sequential specification of an order, modelled as a small state machine. The kitchen can advance an order between calls, so each state
 //! also stands for every state reachable without a client call.
 
+use std::collections::BTreeSet;
+
 use crate::{Answer, Ask};
 
 /// Last observed status of an order. The kitchen may have advanced the order in the meantime.
@@ -45,9 +47,17 @@ impl Status {
     }
 }
 
-/// An order: None before it is placed, then its items and status.
+/// An order. Its lists of items are sorted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct Order(pub Option<(Vec<String>, Status)>);
+pub(super) struct Order {
+    /// None before the order is placed.
+    status: Option<Status>,
+    placed_items: Vec<String>,
+    items: Vec<String>,
+    cancelled_pizzas: BTreeSet<String>,
+    /// True if a cancellation arrived before the order.
+    is_cancelled_early: bool,
+}
 
 impl Order {
     /// Returns the order's state after the call, or None if `answer` is impossible in the current state.
@@ -56,72 +66,98 @@ impl Order {
             None | Some(Answer::Unknown { .. }) => Some(self.changed_by(ask)),
             Some(Answer::NotApplied { .. }) => Some(self.clone()),
             Some(Answer::Placed { created, .. }) => self.placed(ask, *created),
-            Some(Answer::Shown { status, .. }) => self.seen_as(Status::parse(status)?),
+            Some(Answer::Shown { status, items, .. }) => {
+                let has_items = items.is_empty() || self.items == sort(items.iter().map(|(_, recipe)| recipe));
+                self.seen_as(Status::parse(status)?).filter(|_| has_items)
+            }
             Some(Answer::Done) => self.done(ask),
             Some(Answer::Refused { problem, status }) => self.refused(ask, problem, status.as_deref()),
         }
     }
 
     fn with(&self, status: Status) -> Self {
-        Self(self.0.as_ref().map(|(items, _)| (items.clone(), status)))
+        Self { status: Some(status), ..self.clone() }
     }
 
     /// Applies `ask` and returns the updated order.
     fn changed_by(&self, ask: &Ask) -> Self {
-        match (ask, &self.0) {
-            (Ask::Place { items, .. }, None) => Self(Some((items.clone(), Status::Accepted))),
-            (Ask::Cancel { .. }, Some((_, status))) if status.is_open() => self.with(Status::Cancelled),
-            (Ask::Collect { .. }, Some((_, status))) if status.may_become(Status::Ready) => {
-                self.with(Status::Collected)
+        match (ask, self.status) {
+            (Ask::Place { items, .. }, None) => {
+                let status = if self.is_cancelled_early { Status::Cancelled } else { Status::Accepted };
+                Self { placed_items: sort(items), items: sort(items), ..self.with(status) }
             }
-            _ => self.clone(),
+            (Ask::Cancel { .. }, None) => Self { is_cancelled_early: true, ..self.clone() },
+            _ => self.done(ask).unwrap_or_else(|| self.clone()),
         }
+    }
+
+    fn is_retry(&self, items: &[String]) -> bool {
+        [&self.placed_items, &self.items].contains(&&sort(items))
     }
 
     fn placed(&self, ask: &Ask, created: bool) -> Option<Self> {
         let Ask::Place { items, .. } = ask else { return None };
-        match &self.0 {
+        match self.status {
             None => created.then(|| self.changed_by(ask)),
-            Some((known, _)) => (!created && known == items).then(|| self.clone()),
+            Some(_) => (!created && self.is_retry(items)).then(|| self.clone()),
         }
     }
 
     fn seen_as(&self, status: Status) -> Option<Self> {
-        let (_, at_least) = self.0.as_ref()?;
-        at_least.may_become(status).then(|| self.with(status))
+        self.status?.may_become(status).then(|| self.with(status))
     }
 
     fn done(&self, ask: &Ask) -> Option<Self> {
-        let (_, status) = self.0.as_ref()?;
+        let status = self.status?;
+        let may_be_made = status.may_become(Status::Ready) || status == Status::Collected;
         match ask {
             Ask::Cancel { .. } => {
-                (status.is_open() || *status == Status::Cancelled).then(|| self.with(Status::Cancelled))
+                (status.is_open() || status == Status::Cancelled).then(|| self.with(Status::Cancelled))
             }
-            Ask::Collect { .. } => {
-                let can_be = status.may_become(Status::Ready) || *status == Status::Collected;
-                can_be.then(|| self.with(Status::Collected))
+            Ask::Collect { .. } => may_be_made.then(|| self.with(Status::Collected)),
+            Ask::UndoCollection { .. } => may_be_made.then(|| self.with(Status::Ready)),
+            Ask::Change { items, .. } => {
+                (status.is_open() || self.items == sort(items)).then(|| Self { items: sort(items), ..self.clone() })
             }
+            Ask::CancelPizza { pizza, .. } if status == Status::Cancelled || self.cancelled_pizzas.contains(pizza) => {
+                Some(self.clone())
+            }
+            Ask::CancelPizza { pizza, recipe, .. } => self.without(pizza, recipe).filter(|_| status.is_open()),
             Ask::Place { .. } | Ask::Show { .. } | Ask::Menu { .. } => None,
         }
     }
 
+    fn without(&self, pizza: &str, recipe: &str) -> Option<Self> {
+        let mut order = self.clone();
+        order.items.remove(self.items.iter().position(|item| item == recipe)?);
+        order.cancelled_pizzas.insert(pizza.to_owned());
+        Some(if order.items.is_empty() { self.with(Status::Cancelled) } else { order })
+    }
+
     fn refused(&self, ask: &Ask, problem: &str, status: Option<&str>) -> Option<Self> {
-        match (problem, ask, &self.0) {
-            ("unknown-order", _, known) => known.is_none().then(|| self.clone()),
-            ("idempotency-key-reused", Ask::Place { items, .. }, Some((known, _))) => {
-                (known != items).then(|| self.clone())
+        let seen_if = |is_reason: fn(Status) -> bool| self.seen_as(Status::parse(status?).filter(|is| is_reason(*is))?);
+        match (problem, ask) {
+            ("unknown-order", Ask::Cancel { .. }) => self.status.is_none().then(|| self.changed_by(ask)),
+            ("unknown-order", _) => self.status.is_none().then(|| self.clone()),
+            ("idempotency-key-reused", Ask::Place { items, .. }) => {
+                (self.status.is_some() && !self.is_retry(items)).then(|| self.clone())
             }
-            ("point-of-no-return", Ask::Cancel { .. }, Some(_)) => {
-                let is = Status::parse(status?)?;
-                (!is.is_open() && is != Status::Cancelled).then(|| self.seen_as(is)).flatten()
+            ("order-ended", Ask::Place { .. }) => seen_if(|is| !is.is_open()),
+            ("point-of-no-return", Ask::Cancel { .. }) | ("order-state", Ask::CancelPizza { .. }) => {
+                seen_if(|is| !is.is_open() && is != Status::Cancelled)
             }
-            ("not-ready", Ask::Collect { .. }, Some(_)) => {
-                let is = Status::parse(status?)?;
-                (!matches!(is, Status::Ready | Status::Collected)).then(|| self.seen_as(is)).flatten()
-            }
-            ("idempotency-key-reused" | "point-of-no-return" | "not-ready", _, _) => None,
+            ("not-ready", Ask::Collect { .. }) => seen_if(|is| !matches!(is, Status::Ready | Status::Collected)),
+            ("order-state", Ask::Change { .. }) => seen_if(|is| is != Status::Accepted),
+            ("order-state", Ask::UndoCollection { .. }) => seen_if(|is| is != Status::Ready),
+            ("idempotency-key-reused" | "order-ended" | "point-of-no-return" | "not-ready" | "order-state", _) => None,
             // The kitchen is draining or full, or a recipe is unknown. Such a refusal reveals nothing about the order.
             _ => Some(self.clone()),
         }
     }
+}
+
+fn sort<'a>(items: impl IntoIterator<Item = &'a String>) -> Vec<String> {
+    let mut items: Vec<String> = items.into_iter().cloned().collect();
+    items.sort();
+    items
 }

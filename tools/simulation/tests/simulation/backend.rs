@@ -116,6 +116,8 @@ impl Backend {
                 note: String::new(),
                 priority: 0,
                 promise_ms: 1_800_000,
+                ticket: Default::default(),
+                ready_wall: None,
             });
         let cancellations =
             own.clone().filter(|(_, row)| row.standing.cancel_requested).map(|(order, row)| Cancellation {

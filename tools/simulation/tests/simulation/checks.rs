@@ -285,16 +285,17 @@ impl Simulation {
                 (false, None) => Ok(()),
             };
         };
+        let is_ready = matches!(archived.order.status, OrderStatus::Ready | OrderStatus::Collected);
         let times = |pizza: &String| self.checks.packed.get(pizza).copied().unwrap_or(0);
         let is_judged = self.checks.safe_since.is_some_and(|since| archived.order.number > since);
-        if archived.order.status == OrderStatus::Ready && is_judged {
+        if is_ready && is_judged {
             let spoiled = |p: &String| Some((p.clone(), self.checks.spoiled.get(p)?));
             if let Some((pizza, why)) = archived.order.pizzas.iter().map(ToString::to_string).find_map(|p| spoiled(&p))
             {
                 return Err(format!("order {id} is ready with {pizza}, which the devices recorded as {why}"));
             }
         }
-        if archived.order.status == OrderStatus::Ready {
+        if is_ready {
             let missing = archived.order.pizzas.iter().map(ToString::to_string).find(|p| times(p) != 1);
             if let Some(pizza) = missing {
                 return Err(format!("order {id} is ready, but {pizza} was packed {} times", times(&pizza)));
@@ -303,10 +304,12 @@ impl Simulation {
         // Any other pizza packed for this order is surplus, even if it was rejected. A person must have been asked to remove it.
         let number = format!("{}.", archived.order.number);
         let due: BTreeSet<String> = match archived.order.status {
-            OrderStatus::Ready => archived.order.pizzas.iter().map(ToString::to_string).collect(),
+            OrderStatus::Ready | OrderStatus::Collected => {
+                archived.order.pizzas.iter().map(ToString::to_string).collect()
+            }
             _ => BTreeSet::new(),
         };
-        let cancelled = archived.order.status != OrderStatus::Ready;
+        let cancelled = !is_ready;
         let surplus = self.checks.packed.keys().find(|p| {
             p.starts_with(&number) && !due.contains(*p) && !self.checks.asked_to_remove.contains(*p) && !cancelled
         });

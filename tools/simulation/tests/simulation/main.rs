@@ -8,6 +8,7 @@ mod ambush;
 mod backend;
 mod bus;
 mod chance;
+mod changes;
 mod checks;
 mod clock;
 mod conveyors;
@@ -34,8 +35,11 @@ mod voice;
 use many::{Plan, run_many};
 
 /// Events that must occur at least once in a few hundred seeds. Otherwise, the test has not exercised the faults that it claims to cover.
-const MUST_BE_SEEN: [&str; 65] = [
+const MUST_BE_SEEN: [&str; 68] = [
     "leaders killed",
+    "orders for later",
+    "changes of items",
+    "pizzas cancelled",
     "followers killed",
     "all controllers killed",
     "controllers frozen",

@@ -49,7 +49,7 @@ impl Simulation {
         let is_offered = self.nodes[node].kitchen.admit_items(&items, &[], 0).is_ok();
         self.seen.count(if is_offered { "orders with options" } else { "orders for a dish that is sold out" });
         let (id, note) = (id(&format!("special-{}", self.now)), "to go".to_owned());
-        let new = NewOrder { id, items, note, priority: 0, promise_ms: None };
+        let new = NewOrder { note, ..NewOrder::new(id, items) };
         self.propose(node, Command::PlaceOrder(new), None, Purpose::Other);
     }
 

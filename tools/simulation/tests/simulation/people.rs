@@ -4,7 +4,8 @@ use brigade_device_sim::sim::Place;
 use brigade_history::DeviceFact;
 use brigade_kitchen::recipe::{Recipe, built_in_menu};
 use brigade_kitchen::{
-    Command, Content, Decision, Directive, Incident, NewOrder, OrderId, PizzaId, Question, RecipeId, Reply, pizza,
+    Command, Content, Decision, Directive, Incident, NewOrder, OrderId, PizzaId, Question, RecipeId, Refusal, Reply,
+    pizza,
 };
 use brigade_protocol::Id;
 
@@ -26,6 +27,7 @@ impl Simulation {
         if !self.is_healed {
             self.agenda.at(self.now + pause_ms, Event::Client);
         }
+        self.maybe_change_order();
         if self.chance.happens(700) && !self.orders.is_empty() {
             return self.cancel();
         }
@@ -39,7 +41,16 @@ impl Simulation {
         let id: OrderId = format!("o{}", self.orders.len()).parse().expect("a valid ID");
         let priority = if self.chance.happens(1_000) { 5 } else { 0 };
         let items = items.into_iter().map(Into::into).collect();
-        let new = NewOrder { id, items, note: String::new(), priority, promise_ms: None };
+        let mut new = NewOrder {
+            id,
+            items,
+            note: String::new(),
+            priority,
+            promise_ms: None,
+            ticket: Default::default(),
+            ready_wall: None,
+        };
+        self.maybe_postpone(&mut new);
         self.orders.push(Placed { new, acknowledged: false });
         self.place(self.orders.len() - 1);
     }
@@ -47,7 +58,13 @@ impl Simulation {
     /// Sends an order to a replica that believes it is the leader, which may be a stale leader in a partition.
     pub fn place(&mut self, order: usize) {
         let command = Command::PlaceOrder(self.orders[order].new.clone());
-        match self.any_leader() {
+        let leader = self.any_leader();
+        // A leader whose clock is far behind would schedule the order after the end of the run.
+        if leader.is_some_and(|node| self.orders[order].new.ready_wall > Some(self.wall(node) + 900_000)) {
+            self.orders[order].new.ready_wall = None;
+            return self.place(order);
+        }
+        match leader {
             Some(node) => self.propose(node, command, None, Purpose::Order(order)),
             None => self.order_answered(order, None),
         }
@@ -67,12 +84,26 @@ impl Simulation {
                     self.seen.count("repeated requests for an existing order");
                 }
                 self.orders[order].acknowledged = true;
+                if created && self.orders[order].new.ready_wall.is_some() {
+                    self.seen.count("orders for later");
+                }
                 // The client may have missed the reply and retry much later, when the order may already have ended.
                 if self.chance.happens(1_000) {
                     self.seen.count("order requests repeated much later");
                     let at = self.now + self.chance.between(60_000, 900_000);
                     self.agenda.at(at, Event::Retry { order });
                 }
+            }
+            Some(Reply::Refused(Refusal::OrderEnded { .. })) => self.orders[order].acknowledged = true,
+            // The time can't be met, so the guest orders for now. An earlier request may still be accepted first.
+            Some(Reply::Refused(Refusal::Invalid { .. } | Refusal::TooMuchAhead { .. } | Refusal::FullyBooked))
+                if self.orders[order].new.ready_wall.is_some() =>
+            {
+                self.orders[order].new.ready_wall = None;
+                self.place(order);
+            }
+            Some(Reply::Refused(Refusal::OrderDiffers { field, .. })) if field == "ready_at" => {
+                self.orders[order].acknowledged = true
             }
             Some(other) => self.fail(format!("the reply to order {order} was {other:?}")),
             None => {

@@ -65,7 +65,7 @@ pub const OPEN: [Rule; 3] =
     [("GET", "/livez", Who::Anyone), ("GET", "/readyz", Who::Anyone), ("GET", "/openapi.json", Who::Anyone)];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 64] = [
+pub const RULES: [Rule; 67] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -76,6 +76,9 @@ pub const RULES: [Rule; 64] = [
     ("GET", "/v1/orders/{id}/history", READ_ORDERS),
     ("POST", "/v1/orders/{id}/cancellation", PLACE_ORDERS),
     ("POST", "/v1/orders/{id}/collection", PLACE_ORDERS),
+    ("POST", "/v1/orders/{id}/collection/undo", PLACE_ORDERS),
+    ("PUT", "/v1/orders/{id}/items", PLACE_ORDERS),
+    ("POST", "/v1/pizzas/{id}/cancellation", PLACE_ORDERS),
     ("POST", "/v1/quotes", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}/explanation", READ_ORDERS),

@@ -106,6 +106,10 @@ impl EventView {
                 Self { count: Some(*pizzas), ..view!("order_accepted", order = order, text = word(source)) }
             }
             Event::OrderChanged { order, status } => view!("order_changed", order = order, to = status.as_str()),
+            Event::OrderAmended { order, pizzas } => {
+                Self { count: Some(*pizzas), ..view!("order_amended", order = order) }
+            }
+            Event::OrderReleased { order } => view!("order_released", order = order),
             Event::PizzaChanged { pizza, order, from, to } => {
                 view!("pizza_changed", pizza = pizza, order = order, from = word(from), to = word(to))
             }

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::limit::{Belt, Line, Mix, lower_bound, steady_rate_with_belts};
 use brigade_kitchen::status::Capacity;
-use brigade_kitchen::{HoldTarget, Kitchen, Millis, PizzaState, Recipe, RecipeId};
+use brigade_kitchen::{HoldTarget, Kitchen, Millis, Recipe, RecipeId};
 
 use super::hold::HoldView;
 use super::time::{rfc3339, until};
@@ -49,6 +49,8 @@ pub struct KitchenView {
     pub open_orders: usize,
     /// Number of pizzas that are not packed yet.
     pub open_pizzas: u32,
+    /// Number of orders for later that are waiting for their time. The other counts exclude them.
+    pub scheduled_orders: usize,
     /// Number of pizzas in each state.
     pub pizzas: BTreeMap<String, u32>,
     /// Lower bound on the time to make all queued pizzas. Null if a stage has no available device.
@@ -156,7 +158,7 @@ pub struct Backlog {
 impl Backlog {
     /// Copies the queued pizzas, the recipes and the capacity of the line.
     pub fn of(kitchen: &Kitchen, now: Millis) -> Self {
-        let queued = kitchen.pizzas().filter(|p| p.state == PizzaState::Queued).map(|p| p.recipe.clone());
+        let queued = kitchen.pizzas().filter(|p| p.is_in_queue()).map(|p| p.recipe.clone());
         let recipes = kitchen.recipes().map(|r| (r.id.clone(), r.clone()));
         Self {
             queued: queued.collect(),
@@ -203,7 +205,7 @@ impl KitchenView {
         let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
         let zones = meta.held_zones.iter().cloned().map(HoldTarget::Zone);
         let mut pizzas = BTreeMap::new();
-        for pizza in kitchen.pizzas() {
+        for pizza in kitchen.pizzas().filter(|pizza| !pizza.is_scheduled) {
             *pizzas.entry(word(&pizza.state)).or_insert(0) += 1;
         }
         Self {
@@ -229,8 +231,9 @@ impl KitchenView {
                 epoch: c.epoch.0,
                 since_ms: until(now, c.since),
             }),
-            open_orders: kitchen.orders().count(),
+            open_orders: kitchen.active_orders().count(),
             open_pizzas: meta.open_pizzas,
+            scheduled_orders: kitchen.scheduled_orders().count(),
             pizzas,
             limit: None,
             rate: None,
@@ -302,7 +305,7 @@ impl StatisticsView {
         let meta = kitchen.meta();
         let [ready, cancelled, failed, returned] = meta.ended;
         Self {
-            orders_open: kitchen.orders().count(),
+            orders_open: kitchen.active_orders().count(),
             orders_ended: EndedView { ready, cancelled, failed, returned },
             promises: PromisesView { kept: meta.promises[0], broken: meta.promises[1] },
             pizzas_packed: meta.packed,

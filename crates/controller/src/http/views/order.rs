@@ -4,6 +4,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_kitchen::order::DiscardedPizza;
+use brigade_kitchen::orders::changes::UNDO_MS;
 use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus};
 
 use super::pizza::PizzaView;
@@ -18,6 +19,18 @@ pub struct OrderView {
     pub id: String,
     /// Order number: the log index of the entry that accepted the order. Later orders have higher numbers.
     pub number: u64,
+    /// Short number that staff call out, such as `7`. It need not be unique.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 16)]
+    pub display_number: String,
+    /// Name of the guest.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 100)]
+    pub guest_name: String,
+    /// The shop's own name for the order, in any format, such as `Shop/0042`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 255)]
+    pub reference: String,
     /// Status of the order. See `classic_status` for a simplified version with four values.
     #[schema(value_type = OrderStatusWord)]
     pub status: &'static str,
@@ -38,6 +51,14 @@ pub struct OrderView {
     pub placed_at: String,
     /// Promised completion time (RFC 3339, UTC).
     pub promised_at: String,
+    /// Requested time of an order for later (RFC 3339, UTC).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ready_at: Option<String>,
+    /// True while an order for later is waiting for its time. Its status is ACCEPTED, but it is not in the queue.
+    pub scheduled: bool,
+    /// Time until which the hand-out can be undone (RFC 3339, UTC). Present only if the order is COLLECTED.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub undo_until: Option<String>,
     /// Milliseconds until the promised time. Negative if the order is late. Present only while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promised_in_ms: Option<i64>,
@@ -105,7 +126,15 @@ impl OrderView {
             items: order.items.clone(),
             note: Some(order.note.clone()).filter(|note| !note.is_empty()),
             placed_at: rfc3339(order.placed_wall),
-            promised_at: wall_of(order.promised_at, order.placed_at, order.placed_wall),
+            promised_at: order
+                .ready_wall
+                .map_or_else(|| wall_of(order.promised_at, order.placed_at, order.placed_wall), rfc3339),
+            ready_at: order.ready_wall.map(rfc3339),
+            scheduled: order.is_scheduled,
+            undo_until: order.collected.map(|(_, wall)| rfc3339(wall + UNDO_MS)),
+            display_number: order.ticket.display_number.clone(),
+            guest_name: order.ticket.guest_name.clone(),
+            reference: order.ticket.reference.clone(),
             promised_in_ms: None,
             ended_at: ended_at(order),
             took_ms: None,
@@ -120,7 +149,10 @@ impl OrderView {
 /// Returns the order's wall-clock closing time, computed as its placement time plus the elapsed kitchen time. The wall clock can be set back, so
 /// reading it directly could make an order appear to close before it was placed.
 fn ended_at(order: &Order) -> Option<String> {
-    order.ended_at.map(|at| wall_of(at, order.placed_at, order.placed_wall))
+    // An order for later may have waited through an outage, during which kitchen time stood still.
+    let (known, known_wall) =
+        order.ready_wall.map_or((order.placed_at, order.placed_wall), |wall| (order.promised_at, wall));
+    order.ended_at.map(|at| wall_of(at, known, known_wall))
 }
 
 impl DiscardedView {
@@ -150,6 +182,10 @@ pub enum StatusFilter {
     All,
     /// Open orders.
     Open,
+    /// Open orders that are queued or in progress.
+    Active,
+    /// Orders for later that are waiting for their time.
+    Scheduled,
     /// Closed orders.
     Ended,
     /// Orders with this status.
@@ -160,14 +196,16 @@ pub enum StatusFilter {
 
 impl StatusFilter {
     /// Accepted values, for the error message.
-    pub const WORDS: &str =
-        "all, open, ended, accepted, in_progress, ready, collected, cancelled, failed, returned, new or completed";
+    pub const WORDS: &str = "all, open, active, scheduled, ended, accepted, in_progress, ready, collected, cancelled, failed, returned, new or completed";
 
-    /// Returns true if `status` passes the filter.
-    pub fn matches(self, status: OrderStatus) -> bool {
+    /// Returns true if the order passes the filter.
+    pub fn matches(self, order: &Order) -> bool {
+        let status = order.status;
         match self {
             Self::All => true,
             Self::Open => status.is_open(),
+            Self::Active => status.is_open() && !order.is_scheduled,
+            Self::Scheduled => order.is_scheduled,
             Self::Ended => !status.is_open(),
             Self::One(one) => status == one,
             Self::Classic(word) => status.classic() == word,
@@ -176,7 +214,14 @@ impl StatusFilter {
 
     /// Returns true if only open orders match.
     pub fn is_open_only(self) -> bool {
-        matches!(self, Self::Open | Self::One(OrderStatus::Accepted | OrderStatus::InProgress) | Self::Classic("new"))
+        matches!(
+            self,
+            Self::Open
+                | Self::Active
+                | Self::Scheduled
+                | Self::One(OrderStatus::Accepted | OrderStatus::InProgress)
+                | Self::Classic("new")
+        )
     }
 }
 
@@ -187,6 +232,8 @@ impl std::str::FromStr for StatusFilter {
         Ok(match text.to_ascii_lowercase().as_str() {
             "all" => Self::All,
             "open" => Self::Open,
+            "active" => Self::Active,
+            "scheduled" => Self::Scheduled,
             "ended" => Self::Ended,
             "accepted" => Self::One(OrderStatus::Accepted),
             "in_progress" => Self::One(OrderStatus::InProgress),

@@ -125,7 +125,7 @@ impl PizzaView {
 
     /// Builds the view of a discarded pizza.
     pub fn discarded(discarded: &DiscardedPizza, order: &Order, now: Millis) -> Self {
-        let item = order.items.get(usize::from(discarded.pizza.item));
+        let item = order.find_item(discarded.pizza);
         Self {
             id: discarded.pizza.to_string(),
             order: order.id.to_string(),

@@ -44,7 +44,7 @@ words! {
     /// Simplified status of an order, with only four values.
     ClassicStatusWord: "new" "in_progress" "completed" "failed";
     /// Filter for orders: all, open, ended, one status, or one of the four classic values.
-    StatusFilterWord: "all" "open" "ended" "accepted" "in_progress" "ready" "collected" "cancelled" "failed" "returned" "new" "completed";
+    StatusFilterWord: "all" "open" "active" "scheduled" "ended" "accepted" "in_progress" "ready" "collected" "cancelled" "failed" "returned" "new" "completed";
     /// Origin of an order: placed at this kitchen, or assigned by the main backend.
     SourceWord: "local" "backend";
     /// Production state of a pizza.
@@ -88,7 +88,7 @@ words! {
     /// Why a replica can't be in charge: a witness never can, and a replica in maintenance can't until maintenance ends.
     SidelineWord: "witness" "maintenance";
     /// Kind of event.
-    EventWord: "in_charge" "rules_raised" "order_accepted" "order_changed" "pizza_changed" "pizza_discarded" "attempt_opened" "attempt_started" "attempt_unknown" "attempt_ended" "unverified" "device_announced" "device_changed" "device_failed" "escalated" "incident_raised" "incident_closed" "kitchen_changed" "recipe_changed" "menu_changed" "token_added" "token_revoked";
+    EventWord: "in_charge" "rules_raised" "order_accepted" "order_changed" "order_amended" "order_released" "pizza_changed" "pizza_discarded" "attempt_opened" "attempt_started" "attempt_unknown" "attempt_ended" "unverified" "device_announced" "device_changed" "device_failed" "escalated" "incident_raised" "incident_closed" "kitchen_changed" "recipe_changed" "menu_changed" "token_added" "token_revoked";
 }
 
 #[cfg(test)]

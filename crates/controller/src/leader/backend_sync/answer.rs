@@ -14,7 +14,7 @@ use brigade_kitchen::{
     Settings,
 };
 use brigade_protocol::Id;
-use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held};
+use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held, ItemChange};
 use brigade_replica::RaftNode;
 
 /// Commands to propose.
@@ -22,6 +22,8 @@ use brigade_replica::RaftNode;
 pub struct Plan {
     /// Recipe and settings updates. Each name is paired with its command, or with a parse error.
     pub configuration: Vec<(String, Result<Command, String>)>,
+    /// Changes to items. They come before the acknowledgements, which may start their orders.
+    pub changes: Vec<Command>,
     /// Everything else in the response, such as the lease and acknowledgements. None if nothing has changed.
     pub follow: Option<BackendAnswer>,
     /// Orders that the kitchen does not have yet.
@@ -95,6 +97,9 @@ pub async fn follow_answer(
         };
         refused.extend(said.map(|why| format!("{name}: {why}")));
     }
+    for change in plan.changes {
+        node.propose_for(asked.clone(), change, Some(epoch)).await?;
+    }
     if let Some(mut follow) = plan.follow {
         if let Some(followed) = &mut follow.configuration {
             followed.refused = (!refused.is_empty()).then(|| refused.join("; ").chars().take(500).collect());
@@ -142,7 +147,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let has_pending_news = |order: &Id, number: u64| {
         let same = |news: &News| match news {
             News::Order { order: id, assignment, .. } => id.as_str() == order.as_str() && *assignment == number,
-            News::Starting { .. } | News::Kitchen { .. } | News::Escalation { .. } => false,
+            News::Items { .. } | News::Starting { .. } | News::Kitchen { .. } | News::Escalation { .. } => false,
         };
         kitchen.feed().any(|o| same(&o.news))
     };
@@ -158,6 +163,9 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
                 note,
                 priority: a.priority,
                 promise_ms: a.promise_ms,
+                // During an upgrade, the order is made without its names.
+                ticket: if supports_changes(kitchen) { a.ticket.clone() } else { Default::default() },
+                ready_wall: a.ready_wall,
             })
         })
         .collect();
@@ -165,9 +173,23 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let configuration = configuration.filter(|c| c.version > kitchen.meta().backend.configuration.version);
     Plan {
         configuration: configuration.map(|c| commands(kitchen, c)).unwrap_or_default(),
+        changes: answer.changes.iter().filter_map(|change| plan_change(kitchen, change)).collect(),
         follow: follow(kitchen, answer, margin_ms, configuration, !orders.is_empty()),
         orders,
     }
+}
+
+fn supports_changes(kitchen: &Kitchen) -> bool {
+    kitchen.rules() >= brigade_kitchen::Rules::ORDER_CHANGES
+}
+
+/// Returns None if the order is not here yet, or the request has been answered.
+fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
+    let ItemChange { order, assignment, number, items } = change.clone();
+    let order =
+        kitchen.order(&order_id(&order)?).filter(|o| o.is_assigned(assignment) && o.changes.answered < number)?;
+    let change = brigade_kitchen::OrderChange::BackendItems { assignment, number, items };
+    supports_changes(kitchen).then(|| Command::ChangeOrder { order: order.id.clone(), change })
 }
 
 /// Returns None if nothing would change, so that exchanges add no entries to the log of an idle kitchen.

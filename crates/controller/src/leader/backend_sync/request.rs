@@ -7,7 +7,8 @@ use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{Kitchen, OrderId, OrderStatus, Rules};
 use brigade_protocol::exchange::{
-    EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Held, News, Outcome, Progress, QuoteMs, Report, UpOf,
+    Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Held, ItemReport, News, Outcome, Progress, QuoteMs,
+    Report, UpOf,
 };
 use brigade_protocol::{Id, Millis};
 
@@ -62,12 +63,24 @@ fn id(order: &OrderId) -> Id {
 
 fn outcome(outcome: &FeedOutcome) -> Outcome {
     let news = match &outcome.news {
-        KitchenNews::Order { order, assignment, status, reason } => {
-            News::Order { order: id(order), assignment: *assignment, status: progress(*status), reason: reason.clone() }
+        KitchenNews::Order { order, assignment, status, reason } => News::Order {
+            order: id(order),
+            assignment: *assignment,
+            status: progress(*status),
+            reason: reason.clone(),
+            change: None,
+        },
+        KitchenNews::Items { order, assignment, status, items, answered, refusal } => {
+            let change = Some(ItemReport { items: items.clone(), answered: *answered, refusal: refusal.clone() });
+            News::Order { order: id(order), assignment: *assignment, status: progress(*status), reason: None, change }
         }
-        KitchenNews::Starting { order, assignment } => {
-            News::Order { order: id(order), assignment: *assignment, status: Progress::Starting, reason: None }
-        }
+        KitchenNews::Starting { order, assignment } => News::Order {
+            order: id(order),
+            assignment: *assignment,
+            status: Progress::Starting,
+            reason: None,
+            change: None,
+        },
         KitchenNews::Kitchen { status } => News::Kitchen { status: status.clone() },
         KitchenNews::Escalation { device, failures, within_ms } => {
             News::Escalation { device: device.clone().into(), failures: *failures, within_ms: *within_ms }
@@ -100,7 +113,8 @@ pub fn report(kitchen: &Kitchen) -> Report {
         state: state.split('(').next().unwrap_or_default().to_owned(),
         status: state,
         capacity: stages.into_iter().map(|(name, c)| (name.to_owned(), up_of(c))).collect(),
-        open_orders: kitchen.orders().count() as u64,
+        open_orders: kitchen.active_orders().count() as u64,
+        bookings: list_bookings(kitchen),
         open_pizzas: u64::from(meta.open_pizzas),
         limit_milli_per_hour: limit.as_ref().map(|l| l.milli_per_hour),
         rate_milli_per_hour: Some(kitchen.present_rate(meta.now)),
@@ -123,6 +137,13 @@ fn quotes(kitchen: &Kitchen) -> BTreeMap<Id, QuoteMs> {
         Some((name, QuoteMs { p50_ms: round(quote.p50_ms), p95_ms: round(quote.p95_ms) }))
     };
     kitchen.recipes().filter_map(|r| quote(&r.id)).collect()
+}
+
+fn list_bookings(kitchen: &Kitchen) -> Option<Vec<Booking>> {
+    let local = kitchen.scheduled_orders().filter(|order| order.assignment.is_none());
+    let bookings =
+        local.filter_map(|order| Some(Booking { due_at: order.ready_wall?, pizzas: order.items.len() as u32 }));
+    (kitchen.rules() >= brigade_kitchen::Rules::ORDER_CHANGES).then(|| bookings.collect())
 }
 
 fn statistics(kitchen: &Kitchen) -> BTreeMap<String, u64> {

@@ -46,6 +46,8 @@ fn assignment(order: &str, number: u64) -> Assignment {
         note: String::new(),
         priority: 0,
         promise_ms: 60_000,
+        ticket: Default::default(),
+        ready_wall: None,
     }
 }
 

@@ -81,7 +81,7 @@ pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<Recorde
     let discarded = order.discarded.iter().filter(|d| d.state != PizzaState::Queued).filter_map(|d| {
         Some(RecordedPizza {
             id: d.pizza,
-            recipe: &order.items.get(usize::from(d.pizza.item))?.recipe,
+            recipe: &order.find_item(d.pizza)?.recipe,
             recipe_version: d.recipe_version,
             reason: Some(d.reason),
             wall: if d.wall == 0 { wall_of(d.at, placed.0, placed.1) } else { d.wall },

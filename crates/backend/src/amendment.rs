@@ -1,0 +1,133 @@
+//! Changes to an order's items. Only the kitchen knows which pizzas it has started, so the backend stores a request and repeats it in
+//! every exchange. The order's items change when the kitchen reports them.
+
+use serde::{Deserialize, Serialize};
+
+use brigade_protocol::exchange::{ItemChange, ItemReport};
+use brigade_protocol::{Id, Item, item};
+use brigade_types::ticket::are_same_items;
+
+use super::input::make_printable;
+use super::offers::blame_menus;
+use super::placing::check_recipes;
+use super::routing::Wanted;
+use super::store::{self, AuditEntry, Connection, Error, OrderRow};
+use super::{Backend, PlaceError};
+
+/// Maximum number of requests for one order. Each one adds to its history.
+const REQUESTS_MAX: u64 = 200;
+
+/// Record of the changes to an order's items.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Amendment {
+    /// The items with which the order was placed. None if they have never changed.
+    pub placed: Option<Vec<Item>>,
+    /// Number of the client's last request.
+    pub number: u64,
+    /// Items of that request, until the kitchen has answered it.
+    pub requested: Option<Vec<Item>>,
+    /// The kitchen's reason for refusing that request.
+    pub refusal: Option<String>,
+}
+
+impl OrderRow {
+    /// Returns the request that the kitchen has yet to answer.
+    pub(crate) fn find_pending_change(&self) -> Option<ItemChange> {
+        let items = self.amendment.requested.clone().filter(|_| self.standing.state.is_open())?;
+        let (assignment, number) = (self.standing.assignment, self.amendment.number);
+        Some(ItemChange { order: self.id.clone(), assignment, number, items })
+    }
+
+    /// Returns the reason why the last request was not carried out.
+    pub(crate) fn find_change_refusal(&self) -> Option<String> {
+        let was_overtaken = self.amendment.requested.is_some() && !self.standing.state.is_open();
+        was_overtaken
+            .then(|| "the order was closed before the change arrived".to_owned())
+            .or(self.amendment.refusal.clone())
+    }
+}
+
+impl Backend {
+    /// Checks the new items against the last menu of the order's kitchen. The kitchen checks again.
+    pub(crate) fn check_added_items(&self, row: &OrderRow, items: &[Item]) -> Result<(), PlaceError> {
+        let items = &items.iter().filter(|item| !row.body.items.contains(item)).cloned().collect::<Vec<_>>();
+        let directory = self.directory();
+        check_recipes(&directory, items)?;
+        let (due_wall, promise_ms) = (row.body.ready_wall(), row.due_wall().saturating_sub(self.now().wall));
+        let wanted = Wanted { items, note: "", due_wall, promise_ms, late_ms_max: None, returned_by: None };
+        let mut kitchens = directory.candidates(None, self.options(), self.now());
+        kitchens.retain(|kitchen| row.standing.owner().is_none_or(|owner| owner == kitchen.id));
+        blame_menus(&wanted, &kitchens).map_or(Ok(()), Err)
+    }
+
+    /// Asks the order's kitchen for these items. Returns the order, and the reason if the request is refused at once.
+    pub(crate) async fn request_items(
+        &self,
+        id: &Id,
+        items: Vec<Item>,
+        previous: Option<Vec<Item>>,
+        entry: AuditEntry,
+    ) -> Result<(OrderRow, Option<&'static str>), Error> {
+        let (wall, id) = (self.now().wall, id.clone());
+        let (row, refusal) =
+            self.store().write(move |c| Box::pin(request_in(c, id, items, previous, entry, wall))).await?;
+        self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
+        Ok((row, refusal))
+    }
+}
+
+async fn request_in(
+    connection: &mut Connection,
+    id: Id,
+    items: Vec<Item>,
+    previous: Option<Vec<Item>>,
+    entry: AuditEntry,
+    wall: u64,
+) -> Result<(OrderRow, Option<&'static str>), Error> {
+    let mut row = store::lock_order(connection, &id).await?.ok_or(Error::Contention)?;
+    let current = row.find_pending_change().map_or_else(|| row.body.items.clone(), |change| change.items);
+    let refusal = if are_same_items(&current, &items) {
+        None
+    } else if !row.standing.state.is_open() || row.standing.cancel_requested {
+        Some("it can no longer be changed, so place a new order")
+    } else if previous.is_some_and(|previous| !are_same_items(&previous, &current)) {
+        Some("its items differ from previous_items, so read the order again")
+    } else if row.amendment.number >= REQUESTS_MAX {
+        Some("it has been changed too often, so place a new order")
+    } else {
+        row.amendment.number += 1;
+        (row.amendment.requested, row.amendment.refusal) = (Some(items), None);
+        store::amend_order(connection, &mut row, format!("other items requested by {}", entry.actor), wall).await?;
+        store::add_audit(connection, &entry).await?;
+        None
+    };
+    Ok((row, refusal))
+}
+
+/// Stores the items that a kitchen reports. Returns false if the order is not that kitchen's, or the items are invalid.
+pub(super) async fn record_items(
+    connection: &mut Connection,
+    kitchen: &Id,
+    (order, assignment): (&Id, u64),
+    report: &ItemReport,
+    wall: u64,
+) -> Result<bool, Error> {
+    let is_valid = !report.items.is_empty() && item::check_order(&report.items, "").is_ok();
+    let row = store::lock_order(connection, order).await?;
+    let Some(mut row) = row.filter(|row| is_valid && row.standing.is_owned_by(kitchen, assignment)) else {
+        return Ok(false);
+    };
+    let refusal = report.refusal.as_deref().map(|why| make_printable(why, 1_000));
+    let what = match &refusal {
+        Some(why) => format!("{kitchen} refused to change the items: {why}"),
+        None => format!("{kitchen} changed the items"),
+    };
+    if report.answered == row.amendment.number && row.amendment.requested.take().is_some() {
+        row.amendment.refusal = refusal;
+    }
+    let before = std::mem::replace(&mut row.body.items, report.items.clone());
+    row.amendment.placed.get_or_insert(before);
+    store::amend_order(connection, &mut row, what, wall).await?;
+    Ok(true)
+}

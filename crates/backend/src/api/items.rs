@@ -1,0 +1,72 @@
+//! Endpoint to change the items of an order.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::{Extension, Json as JsonBody};
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::Backend;
+use crate::new_order::NewOrder;
+use crate::store::{AuditEntry, OrderRow};
+use brigade_net::clock::wall_ms;
+use brigade_protocol::{self as protocol, Item};
+
+use super::extract::{Client, Id, Json};
+use super::orders::find;
+use super::problems::{Kind, Problem};
+use super::views::OrderView;
+
+/// The new items of an order.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ItemsBody {
+    /// The complete list, including the items that stay. Their sequence does not matter.
+    #[schema(min_items = 1, max_items = 100)]
+    items: Vec<Item>,
+    /// The items that the caller last saw or requested. If the order has other items by now, the request is refused.
+    #[serde(default)]
+    previous_items: Option<Vec<Item>>,
+}
+
+/// `PUT /v1/orders/{id}/items`: asks the kitchen to add, change or remove items that it has not started.
+#[utoipa::path(
+    put,
+    path = "/v1/orders/{id}/items",
+    operation_id = "change_order",
+    tag = "orders",
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
+    request_body = ItemsBody,
+    responses(
+        (status = 202, body = OrderView, description = "The kitchen is being asked. Follow the order until `requested_items` is null."),
+        (status = 200, body = OrderView, description = "The order has these items."),
+    ),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut]))),
+)]
+pub async fn replace_items(
+    State(backend): State<Backend>,
+    Client(client): Client,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<protocol::Id>,
+    Json(body): Json<ItemsBody>,
+) -> Result<(StatusCode, JsonBody<OrderView>), Problem> {
+    if let Some(fault) = NewOrder::find_item_fault(&body.items) {
+        return Err(Problem::new(Kind::Invalid, fault));
+    }
+    let row = find(&backend, &client, &id).await?;
+    backend.check_added_items(&row, &body.items)?;
+    if row.standing.owner().is_some_and(|kitchen| !backend.supports_changes(kitchen)) {
+        return Err(refuse(&row, "its kitchen must be upgraded before it can change orders"));
+    }
+    let (row, refusal) = backend.request_items(&id, body.items, body.previous_items, entry).await?;
+    if let Some(hint) = refusal {
+        return Err(refuse(&row, hint));
+    }
+    let status = if row.find_pending_change().is_some() { StatusCode::ACCEPTED } else { StatusCode::OK };
+    Ok((status, JsonBody(OrderView::of(&row, wall_ms()))))
+}
+
+fn refuse(row: &OrderRow, hint: &str) -> Problem {
+    let state = row.standing.state.as_str();
+    Problem::new(Kind::OrderState, format!("order {} is {state}: {hint}", row.id)).with("order_status", state)
+}

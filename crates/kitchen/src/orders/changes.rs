@@ -1,0 +1,239 @@
+//! Changes to an accepted order: other items, one pizza less, or a hand-out that is undone. Since rules version 6.
+//!
+//! An item keeps its number for the life of the order, and numbers are never reused. A pizza ID therefore always means the same dish.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::feed::News;
+use crate::order::archive_key;
+use crate::placing::archived_order;
+use crate::rows::encode;
+use crate::ticket::are_same_items;
+use crate::{
+    Archive, Custody, Event, Item, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId, PizzaState, Question,
+    Recipe, Refusal, Reply, Row, Spoiled,
+};
+
+/// How long a hand-out can be undone.
+pub const UNDO_MS: Millis = 10 * 60_000;
+/// Once this many items have been removed from an order, it takes no new ones. Removed items stay in the order's row.
+const REMOVED_MAX: usize = 200;
+
+/// A requested change. Repeating it has no further effect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OrderChange {
+    /// Replaces the list of items. If `previous` is given, the order must currently have those items.
+    Items { items: Vec<Item>, previous: Option<Vec<Item>> },
+    /// Replaces the list of items for the main backend, and reports the result. `number` increases with each request.
+    BackendItems { assignment: u64, number: u64, items: Vec<Item> },
+    /// Removes one item, even if its pizza has been started or remade.
+    CancelPizza { pizza: PizzaId },
+    /// Makes a COLLECTED order READY again.
+    UndoCollection,
+}
+
+/// Record of the changes to an order's items.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Changes {
+    /// The items with which the order was placed. None if they have never changed.
+    pub placed: Option<Vec<Item>>,
+    /// Removed items, by number.
+    pub removed: BTreeMap<u16, Item>,
+    /// Number of the backend's last request that the kitchen has answered.
+    pub answered: u64,
+}
+
+impl Order {
+    /// Returns the position of a pizza's item in `items` and `pizzas`. The pizza may be of any generation.
+    pub fn find_position(&self, pizza: PizzaId) -> Option<usize> {
+        self.pizzas.iter().position(|current| current.item == pizza.item)
+    }
+
+    /// Returns a pizza's item, even if it has been removed from the order.
+    pub fn find_item(&self, pizza: PizzaId) -> Option<&Item> {
+        self.find_position(pizza).and_then(|at| self.items.get(at)).or_else(|| self.changes.removed.get(&pizza.item))
+    }
+}
+
+impl Kitchen {
+    pub(crate) fn change_order(
+        &mut self,
+        id: &OrderId,
+        change: &OrderChange,
+        archive: &dyn Archive,
+    ) -> Result<Reply, Refusal> {
+        let order = self.known_order(id, archive).ok_or_else(|| Refusal::UnknownOrder { order: id.clone() })?;
+        let reply = match change {
+            OrderChange::Items { items, previous } => self.replace_items(&order, items, previous.as_deref()),
+            OrderChange::BackendItems { assignment, number, items } => {
+                return self.replace_items_for_backend(&order, *assignment, *number, items);
+            }
+            OrderChange::CancelPizza { pizza } => self.cancel_pizza(&order, *pizza, archive),
+            OrderChange::UndoCollection => return self.undo_collection(&order, archive),
+        }?;
+        if reply == Reply::Done {
+            self.conclude_change(id, None);
+        }
+        Ok(reply)
+    }
+
+    fn replace_items_for_backend(
+        &mut self,
+        order: &Order,
+        assignment: u64,
+        number: u64,
+        items: &[Item],
+    ) -> Result<Reply, Refusal> {
+        let is_new = order.is_assigned(assignment) && number > order.changes.answered;
+        let Some(open) = self.orders.get_mut(&order.id).filter(|_| is_new) else { return Ok(Reply::Unchanged) };
+        open.changes.answered = number;
+        let result = self.replace_items(order, items, None);
+        self.conclude_change(&order.id, result.as_ref().err());
+        result
+    }
+
+    /// Reports the items to the backend, and then closes the order if only packed pizzas are left.
+    fn conclude_change(&mut self, id: &OrderId, refusal: Option<&Refusal>) {
+        let Some(order) = self.orders.get(id) else { return };
+        if let Some(assignment) = order.assignment.map(|a| a.number) {
+            let (status, items, answered) = (order.status, order.items.clone(), order.changes.answered);
+            let refusal = refusal.map(ToString::to_string);
+            self.queue_backend_news(News::Items { order: id.clone(), assignment, status, items, answered, refusal });
+        }
+        self.end_order_if_ready(id);
+    }
+
+    fn replace_items(&mut self, order: &Order, items: &[Item], previous: Option<&[Item]>) -> Result<Reply, Refusal> {
+        if are_same_items(&order.items, items) {
+            return Ok(Reply::Unchanged);
+        }
+        check_open(order)?;
+        if previous.is_some_and(|previous| !are_same_items(previous, &order.items)) {
+            return Err(refuse(order, "its items differ from previous_items, so read the order again"));
+        }
+        self.check_item_count(items)?;
+        let (removed, added) = self.compare_items(order, items);
+        if let Some(pizza) = removed.iter().find(|pizza| self.has_started(**pizza)) {
+            return Err(refuse(
+                order,
+                &format!("pizza {pizza} has been started, so keep its item or cancel that pizza"),
+            ));
+        }
+        if !added.is_empty() {
+            self.admit_additions(order, items, &added, &removed)?;
+        }
+        self.edit_items(&order.id, &removed, added);
+        Ok(Reply::Done)
+    }
+
+    /// Returns the pizzas to remove and the items to add. Among equal items, those that have been started are kept first.
+    fn compare_items(&self, order: &Order, items: &[Item]) -> (Vec<PizzaId>, Vec<Item>) {
+        let mut current: Vec<_> = order.pizzas.iter().zip(&order.items).collect();
+        current.sort_by_key(|(pizza, _)| !self.has_started(**pizza));
+        let (mut removed, mut added) = (Vec::new(), items.to_vec());
+        for (pizza, item) in current {
+            match added.iter().position(|wanted| wanted == item) {
+                Some(at) => drop(added.remove(at)),
+                None => removed.push(*pizza),
+            }
+        }
+        (removed, added)
+    }
+
+    fn has_started(&self, pizza: PizzaId) -> bool {
+        self.pizzas.get(&pizza).is_some_and(|pizza| pizza.state != PizzaState::Queued)
+    }
+
+    fn admit_additions(&self, order: &Order, all: &[Item], added: &[Item], removed: &[PizzaId]) -> Result<(), Refusal> {
+        if order.changes.removed.len() >= REMOVED_MAX {
+            return Err(refuse(order, "it has been changed too often, so place a new order"));
+        }
+        let due_in_ms = if order.is_scheduled { order.promised_at.saturating_sub(self.meta.now) } else { 0 };
+        self.admit_items(added, removed, due_in_ms)?;
+        match added.len().saturating_sub(removed.len()) {
+            0 => Ok(()),
+            _ if self.meta.draining => Err(Refusal::Draining),
+            _ if order.is_scheduled => self.check_room(all, order.promised_at, Some(&order.id)),
+            more => self.check_open_pizzas(more),
+        }
+    }
+
+    fn cancel_pizza(&mut self, order: &Order, pizza: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
+        let has_existed = order.pizzas.contains(&pizza) || order.discarded.iter().any(|d| d.pizza == pizza);
+        if !has_existed {
+            return Err(Refusal::UnknownPizza { pizza });
+        }
+        let position = order.find_position(pizza).filter(|_| order.status != OrderStatus::Cancelled);
+        let Some(current) = position.map(|at| order.pizzas[at]) else { return Ok(Reply::Unchanged) };
+        check_open(order)?;
+        if order.pizzas.len() == 1 {
+            return self.cancel_order(&order.id, "its last pizza was cancelled", archive);
+        }
+        // The rest of the order will be handed out, so this pizza must not stay next to it.
+        let is_on_counter = self.pizzas.get(&current).is_some_and(|pizza| pizza.custody == Custody::Counter);
+        self.edit_items(&order.id, &[current], Vec::new());
+        if is_on_counter {
+            self.raise_incident(Question::RemoveFromCounter { pizza: current }, None);
+        }
+        Ok(Reply::Done)
+    }
+
+    fn edit_items(&mut self, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
+        removed.iter().for_each(|pizza| self.discard(*pizza, Spoiled::Cancelled, false));
+        let Some(order) = self.orders.get_mut(id) else { return };
+        order.changes.placed.get_or_insert_with(|| order.items.clone());
+        for pizza in removed {
+            let at = order.find_position(*pizza).expect("only current pizzas are removed");
+            order.changes.removed.insert(order.pizzas.remove(at).item, order.items.remove(at));
+        }
+        if order.is_scheduled {
+            self.meta.review_at = Some(self.meta.now);
+        }
+        let pizzas = (order.items.len() + added.len()) as u32;
+        added.into_iter().for_each(|item| self.add_item(id, item));
+        self.event(Event::OrderAmended { order: id.clone(), pizzas });
+    }
+
+    fn add_item(&mut self, id: &OrderId, item: Item) {
+        let Some(order) = self.orders.get_mut(id) else { return };
+        let number = (order.items.len() + order.changes.removed.len()) as u16;
+        let id = PizzaId { order: order.number, item: number, generation: 0 };
+        order.pizzas.push(id);
+        order.items.push(item.clone());
+        let work_ms = self.recipes.get(&item.recipe).map_or(0, Recipe::work_ms);
+        let pizza = Pizza::new(id, order, item, work_ms, self.meta.now);
+        self.add_pizza(pizza);
+    }
+
+    fn undo_collection(&mut self, order: &Order, archive: &dyn Archive) -> Result<Reply, Refusal> {
+        if order.status == OrderStatus::Ready {
+            return Ok(Reply::Unchanged);
+        }
+        let is_recent = order.collected.is_some_and(|(at, wall)| self.measure_age(at, wall) <= UNDO_MS);
+        let Some(mut archived) = archived_order(archive, &order.id).filter(|_| is_recent) else {
+            return Err(refuse(
+                order,
+                &format!("only a hand-out in the last {} minutes can be undone", UNDO_MS / 60_000),
+            ));
+        };
+        (archived.order.status, archived.order.collected) = (OrderStatus::Ready, None);
+        self.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
+        self.announce_order(&archived.order);
+        Ok(Reply::Done)
+    }
+}
+
+fn check_open(order: &Order) -> Result<(), Refusal> {
+    if order.status.is_open() {
+        Ok(())
+    } else {
+        Err(refuse(order, "it can no longer be changed, so place a new order"))
+    }
+}
+
+fn refuse(order: &Order, hint: &str) -> Refusal {
+    Refusal::OrderState { order: order.id.clone(), status: order.status.as_str().to_owned(), hint: hint.to_owned() }
+}

@@ -1,0 +1,90 @@
+//! Handles requests that arrive twice or in the wrong order: retries, reused IDs, and cancellations that overtake their orders.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ticket::{Content, EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS, are_same_items};
+use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Rules};
+
+/// A cancellation whose order has not arrived. Its key is the shop's name, or None for staff, and the order's ID.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct EarlyCancellation {
+    at: Millis,
+    wall: u64,
+    reason: String,
+}
+
+impl Kitchen {
+    /// Fails unless `new` is a retry of the request that placed `known`.
+    pub(super) fn check_retry(&self, known: &Order, new: &NewOrder) -> Result<(), Refusal> {
+        let (order, status) = (known.id.clone(), known.status.as_str().to_owned());
+        if self.rules() < Rules::ORDER_CHANGES || known.assignment.is_some() {
+            return if known.is_same(new) { Ok(()) } else { Err(Refusal::IdempotencyKeyReused { order }) };
+        }
+        if known.ended_at.zip(known.ended_wall).is_some_and(|(at, wall)| self.measure_age(at, wall) > RETRY_MS) {
+            return Err(Refusal::OrderEnded { order, status });
+        }
+        match find_difference(known, new, self.measure_age(known.placed_at, known.placed_wall)) {
+            Some(field) => Err(Refusal::OrderDiffers { order, status, field: field.to_owned() }),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the time since a moment, given on both clocks. The wall clock is used only across an outage of unknown length.
+    pub(super) fn measure_age(&self, at: Millis, wall: u64) -> Millis {
+        let by_wall = if self.precedes_outage(at) { self.meta.wall.saturating_sub(wall) } else { 0 };
+        self.meta.now.saturating_sub(at).max(by_wall)
+    }
+
+    pub(super) fn precedes_outage(&self, at: Millis) -> bool {
+        self.meta.outage_at.is_some_and(|outage_at| at <= outage_at)
+    }
+
+    /// Cancels an order. Since rules version 6, the cancellation of an unknown order is remembered.
+    pub(crate) fn cancel_or_remember(
+        &mut self,
+        entry: &Entry,
+        id: &OrderId,
+        reason: &str,
+        archive: &dyn Archive,
+    ) -> Result<Reply, Refusal> {
+        if self.rules() < Rules::ORDER_CHANGES || self.known_order(id, archive).is_some() {
+            return self.cancel_order(id, reason, archive);
+        }
+        let shop = self.find_shop(entry);
+        let (at, wall, reason) = (self.meta.now, self.meta.wall, reason.chars().take(200).collect());
+        self.early_cancellations.insert((shop.clone(), id.clone()), EarlyCancellation { at, wall, reason });
+        self.forget_early_cancellations(&shop);
+        // No order has changed. This also keeps a flood of such requests out of the audit log's section for orders.
+        Ok(Reply::Unchanged)
+    }
+
+    /// Removes the expired cancellations, and the oldest one of a shop that has too many.
+    fn forget_early_cancellations(&mut self, shop: &Option<String>) {
+        let own = || self.early_cancellations.iter().filter(|((owner, _), _)| owner == shop);
+        let surplus = own().min_by_key(|(_, early)| early.at).filter(|_| own().count() > EARLY_CANCELLATIONS_MAX);
+        let expired = self.early_cancellations.iter().filter(|(_, early)| self.has_expired(early));
+        for key in expired.chain(surplus).map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+            self.early_cancellations.remove(&key);
+        }
+    }
+
+    /// Returns the reason if staff or the order's owner cancelled the order before it arrived.
+    pub(super) fn take_early_cancellation(&mut self, id: &OrderId, owner: Option<String>) -> Option<String> {
+        let found = [owner, None].map(|shop| self.early_cancellations.remove(&(shop, id.clone())));
+        found.into_iter().flatten().find(|early| !self.has_expired(early)).map(|early| early.reason)
+    }
+
+    fn has_expired(&self, early: &EarlyCancellation) -> bool {
+        self.measure_age(early.at, early.wall) > EARLY_CANCELLATION_MS
+    }
+}
+
+fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'static str> {
+    // A retry may arrive after the items have been changed.
+    let items =
+        known.changes.placed.as_ref().filter(|placed| are_same_items(placed, &new.items)).unwrap_or(&known.items);
+    let (note, ticket) = (&known.note, &known.ticket);
+    let first = Content { items, note, priority: known.priority, ticket, ready_wall: known.ready_wall };
+    let (items, note, ticket) = (&new.items, &new.note, &new.ticket);
+    first.find_difference(&Content { items, note, priority: new.priority, ticket, ready_wall: new.ready_wall }, age_ms)
+}

@@ -1,0 +1,149 @@
+//! Orders for later. Their pizzas stay out of the queue until the forecast says that it is time to start. Since rules version 6.
+//!
+//! The requested time is converted to kitchen time when the order is accepted, so a wall clock that jumps afterwards starts nothing.
+//! The exception is an outage of all nodes: kitchen time stands still, and only the wall clock can tell how much time has passed.
+
+use brigade_types::booking::{self, Booking};
+
+use crate::item::list_recipes;
+use crate::limit::{Line, Mix, steady_rate};
+use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal};
+
+/// Range of the interval between reviews. Each review needs a log entry.
+const REVIEW_MS_MIN: Millis = 100;
+const REVIEW_MS_MAX: Millis = 60_000;
+/// Number of orders that a review considers, earliest first. Each one may need a forecast.
+const REVIEWED_MAX: usize = 8;
+/// An order is refused if it is expected to miss its time by more than this.
+const LATE_MS_MAX: Millis = 120_000;
+
+impl Kitchen {
+    /// Returns the orders that are waiting for their time.
+    pub fn scheduled_orders(&self) -> impl Iterator<Item = &Order> {
+        self.orders.values().filter(|order| order.is_scheduled)
+    }
+
+    /// Returns the open orders that are not waiting for their time.
+    pub fn active_orders(&self) -> impl Iterator<Item = &Order> {
+        self.orders.values().filter(|order| !order.is_scheduled)
+    }
+
+    /// Returns the time until a new order is due. The backend computes this itself, and sends it as `promise_ms`.
+    pub(super) fn compute_due_in_ms(&self, new: &NewOrder) -> Millis {
+        let until_ready = new.ready_wall.map(|wall| wall.saturating_sub(self.meta.wall));
+        new.promise_ms.or(until_ready).unwrap_or(self.settings().promise_ms)
+    }
+
+    /// Checks that an order for later can be ready at its time.
+    pub(super) fn admit_for_later(&self, new: &NewOrder, ready_wall: u64) -> Result<(), Refusal> {
+        // The backend has checked the capacity and given its promise, so its order is made even if it is late.
+        if let Some(due_in_ms) = new.promise_ms {
+            booking::check_time(due_in_ms, 0).map_err(|what| Refusal::Invalid { what })?;
+            let open: u32 = self.scheduled_orders().map(|order| order.items.len() as u32).sum();
+            let max = booking::PIZZAS_MAX as u32;
+            return if open < max { Ok(()) } else { Err(Refusal::CapacityExceeded { open, max }) };
+        }
+        let due_in_ms = booking::check_time(ready_wall, self.meta.wall).map_err(|what| Refusal::Invalid { what })?;
+        let quote = self.quote(&list_recipes(&new.items), new.priority, Some(due_in_ms));
+        if let Some(quote) = quote.filter(|quote| quote.p50_ms > due_in_ms + LATE_MS_MAX) {
+            return Err(Refusal::TooMuchAhead { ready_in_ms: quote.p50_ms, promise_ms: due_in_ms });
+        }
+        self.check_room(&new.items, self.meta.now + due_in_ms, None)
+    }
+
+    /// Checks that the other orders for later leave room for these items at the kitchen time `due_at`.
+    pub fn check_room(&self, items: &[Item], due_at: Millis, replaced: Option<&OrderId>) -> Result<(), Refusal> {
+        let others: Vec<Booking> = self.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
+        // Devices that are switched off now are expected to be back by then.
+        let status = self.status();
+        let installed = Line { before: status.prep.of, slots: status.bake.of, after: status.finish.of };
+        let new = Booking { due_at, pizzas: items.len() as u32 };
+        let has_room = booking::has_room(&others, new, self.compute_booking_rate(items, installed), self.meta.now);
+        if has_room { Ok(()) } else { Err(Refusal::FullyBooked) }
+    }
+
+    /// Returns the line's rate for the scheduled pizzas plus `more`. While a stage has no devices, nothing is known to limit it.
+    fn compute_booking_rate(&self, more: &[Item], line: Line) -> u64 {
+        let items = self.scheduled_orders().flat_map(|order| &order.items).chain(more);
+        let mix: Mix = items.filter_map(|item| self.recipes.get(&item.recipe)).collect();
+        steady_rate(&mix, line).map_or(u64::MAX, |rate| rate.milli_per_hour)
+    }
+
+    /// Queues the orders whose time has come, and sets the time of the next review.
+    pub(crate) fn review_scheduled_orders(&mut self) {
+        self.catch_up_with_wall_clock();
+        let mut wait_ms = REVIEW_MS_MAX;
+        for (end_at, id) in self.plan_scheduled_orders().into_iter().take(REVIEWED_MAX) {
+            let until_review_ms = self.orders.get(&id).map_or(0, |order| self.compute_wait_ms(order, end_at));
+            if until_review_ms == 0 {
+                self.release_order(&id, end_at);
+            }
+            wait_ms = wait_ms.min(until_review_ms);
+        }
+        let is_needed = self.scheduled_orders().next().is_some();
+        self.meta.review_at = is_needed.then_some(self.meta.now + wait_ms.max(REVIEW_MS_MIN));
+    }
+
+    /// Returns the time by which each scheduled order must be finished, earliest first.
+    fn plan_scheduled_orders(&self) -> Vec<(Millis, OrderId)> {
+        let bookings: Vec<Booking> = self.scheduled_orders().map(book).collect();
+        let ends = booking::plan_ends(&bookings, self.compute_booking_rate(&[], self.line()));
+        let mut plan: Vec<_> = ends.into_iter().zip(self.scheduled_orders().map(|order| order.id.clone())).collect();
+        plan.sort_unstable();
+        plan
+    }
+
+    /// Returns the time until the order must be reviewed again, or 0 if it must be queued now.
+    fn compute_wait_ms(&self, order: &Order, end_at: Millis) -> Millis {
+        let (recipes, left_ms) = (list_recipes(&order.items), end_at.saturating_sub(self.meta.now));
+        let work_ms = recipes.iter().filter_map(|id| self.recipes.get(id)).map(Recipe::work_ms).max().unwrap_or(0);
+        // A forecast is expensive, so a generous estimate is used while the order is far away.
+        let lead_ms = match self.ready_by_rate(&recipes).map(|ms| 4 * ms).filter(|ms| 2 * ms < left_ms) {
+            Some(generous_ms) => generous_ms,
+            None => self.quote(&recipes, order.priority, Some(left_ms)).map_or(work_ms, |quote| quote.p95_ms),
+        };
+        // The forecast jumps whenever another pizza is started. The margin and the frequent reviews allow for that.
+        match left_ms.saturating_sub(lead_ms + work_ms / 8) {
+            0 => 0,
+            slack_ms => (slack_ms / 8).max(work_ms / 64).clamp(1, slack_ms),
+        }
+    }
+
+    fn release_order(&mut self, id: &OrderId, end_at: Millis) {
+        self.retime_pizzas(id, end_at, false);
+        self.event(Event::OrderReleased { order: id.clone() });
+    }
+
+    /// Moves orders forward that were placed before an outage of unknown length. Every review repeats this, because the wall clock of
+    /// a machine that has just booted may be behind for a while.
+    fn catch_up_with_wall_clock(&mut self) {
+        let find_earlier_time = |order: &Order| {
+            let due_at = self.meta.now + order.ready_wall?.saturating_sub(self.meta.wall);
+            let is_earlier = self.precedes_outage(order.placed_at) && due_at + 1_000 < order.promised_at;
+            is_earlier.then(|| (order.id.clone(), due_at))
+        };
+        for (id, due_at) in self.scheduled_orders().filter_map(find_earlier_time).collect::<Vec<_>>() {
+            self.orders.get_mut(&id).expect("it was just listed").promised_at = due_at;
+            self.retime_pizzas(&id, due_at, true);
+        }
+    }
+
+    fn retime_pizzas(&mut self, id: &OrderId, promised_at: Millis, is_scheduled: bool) {
+        let Some(order) = self.orders.get_mut(id) else { return };
+        order.is_scheduled = is_scheduled;
+        for id in order.pizzas.clone() {
+            let Some(pizza) = self.take_pizza(id) else { continue };
+            self.add_pizza(crate::Pizza { promised_at, is_scheduled, since: self.meta.now, ..pizza });
+        }
+    }
+
+    /// Returns true if a kitchen that can't cook should hand this order back. A night with the robots off must not empty the book.
+    pub(super) fn should_return(&self, order: &Order) -> bool {
+        let is_far = order.is_scheduled && order.promised_at > self.meta.now + self.settings().promise_ms;
+        order.is_returnable() && !is_far
+    }
+}
+
+fn book(order: &Order) -> Booking {
+    Booking { due_at: order.promised_at, pizzas: order.items.len() as u32 }
+}

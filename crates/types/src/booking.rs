@@ -1,0 +1,65 @@
+//! Plans the capacity for orders for later. The kitchen and the backend apply the same rule.
+//!
+//! The line is treated as one machine that finishes a pizza at a fixed interval. Orders are planned backwards from their times, so
+//! an order moves forward if later ones need the line.
+
+use std::cmp::Reverse;
+
+use serde::{Deserialize, Serialize};
+
+use crate::Millis;
+
+/// How far ahead an order can be placed, in days.
+const AHEAD_DAYS_MAX: u64 = 30;
+/// An order may be finished this much too early to make room for others. Any longer, and the food would be cold.
+const EARLY_MS_MAX: Millis = 15 * 60_000;
+/// Maximum number of pizzas that a kitchen holds for later. Each exchange with the backend lists their orders.
+pub const PIZZAS_MAX: u64 = 5_000;
+
+/// An order for later.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct Booking {
+    /// Time at which the order must be ready, in milliseconds. Messages count from 1970.
+    pub due_at: u64,
+    /// Number of pizzas.
+    pub pizzas: u32,
+}
+
+/// Returns the time from `wall` until `ready_wall`. Fails if the time is in the past or too far ahead.
+pub fn check_time(ready_wall: u64, wall: u64) -> Result<Millis, String> {
+    match ready_wall.checked_sub(wall) {
+        None => Err("ready_at is in the past: check its time zone, or omit it to order for now".to_owned()),
+        Some(ms) if ms > AHEAD_DAYS_MAX * 86_400_000 => {
+            Err(format!("ready_at is more than {AHEAD_DAYS_MAX} days ahead: place the order later"))
+        }
+        Some(ms) => Ok(ms),
+    }
+}
+
+/// Returns the latest time at which each booking must be finished. The rate is in thousandths of a pizza per hour.
+pub fn plan_ends(bookings: &[Booking], rate_milli: u64) -> Vec<u64> {
+    let mut latest_first: Vec<usize> = (0..bookings.len()).collect();
+    latest_first.sort_by_key(|n| (Reverse(bookings[*n].due_at), bookings[*n].pizzas));
+    let (mut ends, mut free_until) = (vec![0; bookings.len()], u64::MAX);
+    for n in latest_first {
+        ends[n] = bookings[n].due_at.min(free_until);
+        free_until = ends[n].saturating_sub(compute_work_ms(bookings[n].pizzas, rate_milli));
+    }
+    ends
+}
+
+/// Returns true if the line can take `new` without finishing an order much too early, or having to start one before `now`.
+pub fn has_room(bookings: &[Booking], new: Booking, rate_milli: u64, now: u64) -> bool {
+    let all = [bookings, &[new]].concat();
+    let (before, after) = (plan_ends(bookings, rate_milli), plan_ends(&all, rate_milli));
+    let fits = |n: usize| {
+        let starts_at = after[n].saturating_sub(compute_work_ms(all[n].pizzas.saturating_sub(1), rate_milli));
+        all[n].due_at - after[n] <= EARLY_MS_MAX && starts_at >= now
+    };
+    let pizzas: u64 = all.iter().map(|booking| u64::from(booking.pizzas)).sum();
+    pizzas <= PIZZAS_MAX && (0..all.len()).filter(|n| before.get(*n) != after.get(*n)).all(fits)
+}
+
+fn compute_work_ms(pizzas: u32, rate_milli: u64) -> Millis {
+    u64::from(pizzas).saturating_mul(3_600_000_000) / rate_milli.max(1)
+}

@@ -1,0 +1,56 @@
+//! The subcommands of `brigade ctl orders` that change an accepted order.
+
+use clap::Subcommand;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::item::parse_item;
+use super::orders::{escape, path};
+use super::{Failure, Session};
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum Change {
+    /// Add pizzas to an open order.
+    Add(Items),
+    /// Replace an order's items; started pizzas must stay in the list.
+    #[command(name = "change")]
+    Replace(Items),
+    /// Cancel one pizza, even if it has been started.
+    CancelPizza {
+        /// Pizza ID, as shown by `orders show`, such as 17.2.0.
+        pizza: String,
+    },
+    /// Undo `collect` within 10 minutes.
+    Uncollect {
+        /// Order ID.
+        id: String,
+    },
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub struct Items {
+    /// Order ID.
+    id: String,
+    /// Items, one per pizza, written as for `orders place`.
+    #[arg(long = "recipe", required = true, num_args = 1.., value_parser = parse_item)]
+    recipes: Vec<Value>,
+}
+
+/// Sends the change, and returns the order.
+pub async fn send(session: &Session, change: Change) -> Result<Value, Failure> {
+    let (method, path, body) = match change {
+        Change::Add(Items { id, recipes }) => {
+            let previous = session.client.get(&path(&id)).await?["items"].take();
+            let items: Vec<&Value> = previous.as_array().into_iter().flatten().chain(&recipes).collect();
+            (Method::PUT, format!("{}/items", path(&id)), json!({ "items": items, "previous_items": previous }))
+        }
+        Change::Replace(Items { id, recipes }) => {
+            (Method::PUT, format!("{}/items", path(&id)), json!({ "items": recipes }))
+        }
+        Change::CancelPizza { pizza } => {
+            (Method::POST, format!("/v1/pizzas/{}/cancellation", escape(&pizza)), json!({}))
+        }
+        Change::Uncollect { id } => (Method::POST, format!("{}/collection/undo", path(&id)), json!({})),
+    };
+    session.client.send(method, &path, body).await
+}
