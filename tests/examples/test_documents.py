@@ -52,4 +52,4 @@ class Documents(Case):
         for kind in ("before-oven", "after-oven"):
             self.connect(kind, "--lines", shlex.join(["python3", "-c", robot]))
         self.assertEqual(self.start("python3", "-c", shop.replace("http://127.0.0.1:7400", self.url)).wait(TIMEOUT), 0)
-        self.assertEqual(self.kitchen.get_order("table-7")["status"], "COLLECTED")
+        self.assertEqual(self.kitchen.get_order("web-8f3a61c2")["status"], "COLLECTED")
