@@ -4,7 +4,7 @@ import { may } from "./access.js";
 import { ask } from "./link.js";
 import { h, patch } from "./dom.js";
 import { store } from "./store.js";
-import { capital, heldBy, listWishes, plain } from "./words.js";
+import { capital, heldBy, listWishes, nameOrder, plain } from "./words.js";
 
 const dialog = document.getElementById("dialog");
 const NO_LOCK_OUT = "Hold and maintenance are not lock-out/tag-out: isolate and lock a machine before you reach into it. The emergency stop is hard-wired and independent of this page.";
@@ -123,9 +123,21 @@ export function aboutZones(zones) {
 
 const listRecipes = o => o.items.map(item => item.recipe ?? item).join(", ");
 
-export const cancelOrder = o => confirm(`Cancel order ${o.id}`, [{ label: "Cancel the order", note: `${listRecipes(o)}. Pizzas that were already started are thrown away`, path: `/v1/orders/${encodeURIComponent(o.id)}/cancellation`, danger: true }]);
+export const cancelOrder = o => confirm(`Cancel order ${nameOrder(o)}`, [{ label: "Cancel the order", note: `${listRecipes(o)}. Pizzas that were already started are thrown away`, path: `/v1/orders/${encodeURIComponent(o.id)}/cancellation`, danger: true }]);
 
-export const handOut = o => confirm(`Hand out order ${o.id}`, [{ label: "Mark as handed out", note: listRecipes(o), path: `/v1/orders/${encodeURIComponent(o.id)}/collection` }], listWishes(o));
+export const handOut = o => confirm(`Hand out order ${nameOrder(o)}`, [{ label: "Mark as handed out", note: listRecipes(o), path: `/v1/orders/${encodeURIComponent(o.id)}/collection` }], listWishes(o));
+
+export const undoHandOut = o => confirm(`Order ${nameOrder(o)}`, [{ label: "Undo the hand-out", note: "the order is ready again", path: `/v1/orders/${encodeURIComponent(o.id)}/collection/undo` }]);
+
+/** Returns one choice for each available recipe. It sets the order's items to `kept` plus that recipe. */
+const offerRecipes = (o, kept, verb) => (store.menu?.items ?? []).filter(offer => o.scheduled || !offer.sold_out).map(({ recipe }) =>
+  ({ label: `${verb} ${recipe}`, method: "PUT", path: `/v1/orders/${encodeURIComponent(o.id)}/items`, body: { items: [...kept, recipe], previous_items: o.items } }));
+
+export const addPizza = o => confirm(`Add a pizza to order ${nameOrder(o)}`, offerRecipes(o, o.items, "Add"));
+
+export const changePizza = (p, o) => confirm(`${capital(p.recipe)} of order ${nameOrder(o)}`, [
+  { label: "Cancel this pizza", note: o.items.length > 1 ? "the rest of the order is still made" : "this cancels the order", path: `/v1/pizzas/${p.id}/cancellation`, danger: true },
+  ...(p.state === "QUEUED" ? offerRecipes(o, o.items.filter((_, n) => o.pizzas[n] !== p), "Replace with a plain") : [])], listWishes(o));
 
 /** Reports a bad pizza, so that it is made again. The new pizza has a new ID, so repeating the request has no further effect. */
 export const remake = (p, order) => confirm(`Pizza ${p.id} of order ${order.id}`, [{ label: "Make it again", note: `this ${p.recipe} is thrown away, wherever it is, and a new one is made`, path: `/v1/pizzas/${p.id}/remake`, danger: true }], [`${capital(p.recipe)}, ${plain(p.state)}`]);

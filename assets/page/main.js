@@ -9,7 +9,7 @@ import { h, patch } from "./dom.js";
 import { line, summary } from "./line.js";
 import { follow, link } from "./link.js";
 import { menu } from "./menu.js";
-import { ended, incidents, orders, ready } from "./orders.js";
+import { ended, incidents, later, orders, ready, undoable } from "./orders.js";
 import { handleEntry, listeners, pump, sample, startIndex, store } from "./store.js";
 import { wall } from "./wall.js";
 import { plain } from "./words.js";
@@ -47,10 +47,12 @@ function drawPage() {
   at("people").hidden = questions.length === 0 && !isTablet();
   patch(at("incidents"), questions.length ? questions : [h("p.soft", {}, "No open questions.")]);
   patch(at("ready"), ready());
+  patch(at("undo"), undoable());
   patch(at("menu"), menu());
   if (!isTablet()) {
     patch(at("line"), line());
     patch(at("orders"), orders());
+    patch(at("later"), later());
     patch(at("rate"), rate());
     patch(at("cluster"), cluster());
     patch(at("ended"), ended());

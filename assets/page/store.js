@@ -14,8 +14,10 @@ const STALE = "consistency=stale";
 const READS = [
   { name: "kitchen", path: `/v1/kitchen?${STALE}`, gap: 500, idle: 2_000, wakes: /order|pizza|device|kitchen|charge|incident/ },
   { name: "devices", path: `/v1/devices?${STALE}`, gap: 200, idle: 2_000, wakes: /attempt|device|pizza|escalated|kitchen|incident/ },
-  { name: "open", path: `/v1/orders?status=open&order=oldest&limit=40&${STALE}`, gap: 300, idle: 5_000, wakes: /order|pizza|incident/ },
+  { name: "open", path: `/v1/orders?status=active&order=oldest&limit=40&${STALE}`, gap: 300, idle: 5_000, wakes: /order|pizza|incident/ },
   { name: "handout", path: `/v1/orders?status=ready&order=oldest&limit=100&${STALE}`, gap: 1_000, idle: 10_000, wakes: /order/ },
+  { name: "later", path: `/v1/orders?status=scheduled&order=oldest&limit=500&${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
+  { name: "collected", read: readCollected, gap: 500, idle: 10_000, wakes: /order_changed/ },
   { name: "ended", path: `/v1/orders?status=ended&limit=12&${STALE}`, gap: 1_000, idle: 10_000, wakes: /order/ },
   { name: "incidents", path: `/v1/incidents?open=true&${STALE}`, gap: 200, idle: 3_000, wakes: /incident/ },
   { name: "escalations", path: `/v1/escalations?${STALE}`, gap: 500, idle: 15_000, wakes: /escalated/ },
@@ -47,7 +49,8 @@ export function handleEntry(entry) {
   store.last = entry.index;
   store.events += entry.events.length;
   store.heard = entry.at;
-  for (const { event, node, epoch } of entry.events) {
+  for (const { event, node, epoch, order, to } of entry.events) {
+    if (to === "COLLECTED") handedOut = [...new Set([order, ...handedOut])].slice(0, UNDO_MAX);
     for (const read of READS) if (read.wakes.test(event)) read.waits = true;
     if (event === "in_charge" && !store.failovers.some(f => f.epoch === epoch)) store.failovers = [{ node, epoch, at: entry.at }, ...store.failovers].slice(0, 8);
   }
@@ -136,6 +139,19 @@ async function findStrays() {
     store.pizzas.set(id, { ...json, at: performance.now() });
   }
 }
+
+const UNDO_MAX = 6;
+let handedOut = [];
+
+/** Reads the orders that were handed out last. The list has only the newest orders, so events supply those that were placed long ago. */
+async function readCollected() {
+  const { items } = (await ask(`/v1/orders?status=ended&limit=20&${STALE}`)).json;
+  handedOut = handedOut.filter(id => !store.collected?.some(o => o.id === id && o.undo_until && !canUndo(o)));
+  for (const id of handedOut.filter(id => !items.some(o => o.id === id))) items.push((await ask(`/v1/orders/${id}?${STALE}`)).json);
+  store.collected = items.filter(o => o.undo_until).sort((a, b) => b.undo_until.localeCompare(a.undo_until)).slice(0, UNDO_MAX);
+}
+
+export const canUndo = o => Date.parse(o.undo_until) > Date.now() + link.skew;
 
 const SAMPLES = 720;
 

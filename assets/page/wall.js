@@ -12,6 +12,8 @@ const TILES_MAX = 20, READY_MAX = 4;
 const LINES = 8;
 const SHORT = { QUARANTINED: "faulty", MAINTENANCE: "service", SUSPECT: "silent", UNCONTROLLED: "no control" };
 
+const shortName = o => o.display_number ?? o.guest_name ?? o.id;
+
 export function wall() {
   if (!store.devices) return [h("p.wall-word", {}, "Loading…")];
   const pizzas = idPizzas();
@@ -62,12 +64,12 @@ function questions() {
 function ready() {
   const all = store.handout ?? [];
   return h("div", { key: "ready" }, h("h2", {}, "Ready", h("small.soft", {}, all.length ? ` ${all.length}` : "")),
-    all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(o => h("li", { key: o.id }, o.id))) : h("p.wall-word.soft", {}, "none"));
+    all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(o => h("li", { key: o.id }, shortName(o)))) : h("p.wall-word.soft", {}, "none"));
 }
 
 /** Returns the number of text lines left for open orders. Ready orders with short IDs take half a line each. */
 function lines() {
-  const ready = (store.handout ?? []).slice(0, READY_MAX), side = ready.some(o => o.id.length > 8) ? 1 : 2;
+  const ready = (store.handout ?? []).slice(0, READY_MAX), side = ready.some(o => shortName(o).length > 8) ? 1 : 2;
   return LINES - Math.max(1, Math.ceil(ready.length / side)) - ((store.incidents ?? []).length > 0 ? 1 : 0);
 }
 
@@ -77,7 +79,7 @@ function next() {
   const more = (store.kitchen?.open_orders ?? open.length) - Math.min(open.length, lines());
   const row = o => {
     const due = left(o.promised_in_ms, "open"), packed = o.pizzas.filter(p => p.state === "PACKED").length;
-    return h("li", { key: o.id, class: due < 0 ? "bad" : "" }, h("b", {}, o.id), h("span.soft", {}, `${packed}/${o.items.length}`), h("span.due", {}, due < 0 ? `−${clock(-due)}` : clock(due)));
+    return h("li", { key: o.id, class: due < 0 ? "bad" : "" }, h("b", {}, shortName(o)), h("span.soft", {}, `${packed}/${o.items.length}`), h("span.due", {}, due < 0 ? `−${clock(-due)}` : clock(due)));
   };
   return h("div", { key: "next" }, h("h2", {}, "Due next"), h("ul.wall-next", {}, open.slice(0, lines()).map(row)), more > 0 && h("p.soft", {}, `and ${more} more`));
 }

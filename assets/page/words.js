@@ -37,3 +37,6 @@ export function listWishes(o) {
   const describe = p => [p.recipe, p.allergens?.length && `allergens: ${p.allergens.join(", ")}`, describeWishes(p)].filter(Boolean);
   return [...o.pizzas.map(describe).filter(parts => parts.length > 1).map(parts => parts.join(" · ")), o.note && `Note: “${o.note}”`].filter(Boolean);
 }
+
+/** Returns the name by which staff call out an order. */
+export const nameOrder = o => [o.display_number, o.guest_name].filter(Boolean).join(" · ") || o.id;

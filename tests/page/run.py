@@ -287,6 +287,27 @@ def check_bad_pizza(browser, kitchen):
     print(f"pizza {bad} was reported as bad, and made again")
 
 
+def check_order_changes(browser, kitchen, folder):
+    """Changes an order for later, and undoes a hand-out."""
+
+    def act(button, choice, result):
+        browser.wait_for(button, f"document.querySelector('{button}') !== null", 120)
+        browser.run(f"document.querySelector('{button}').click()")
+        browser.run(confirm_dialog(choice, "the guest called"))
+        browser.wait_for(result, f"!document.getElementById('dialog').open && {result}")
+
+    tomorrow = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime(time.time() + 86_400))
+    kitchen.put("/v1/orders/later", {"items": ["funghi"], "ready_at": tomorrow, "display_number": "42", "guest_name": "<b>Zoë</b>"})
+    shown = "document.getElementById('later').textContent"
+    act("#later .chip:last-child .edit", "Add diavola", f"/42 · <b>Zoë.*funghi.*diavola/.test({shown})")
+    act("#later .edit", "Replace with a plain marinara", f"/diavola.*marinara/.test({shown})")
+    act("#later .edit", "Cancel this pizza", f"!/diavola|funghi/.test({shown})")
+    act(".handout", "", "document.querySelector('#undo button') !== null")
+    browser.shoot(f"{folder}/order-changes.png")
+    act("#undo button", "", "document.querySelector('#undo button') === null")
+    kitchen.ask("/v1/orders/later/cancellation", {})
+
+
 WALL_FITS = """(() => {
     const wall = document.getElementById("wall"), size = e => parseFloat(getComputedStyle(e).fontSize);
     const words = [...wall.querySelectorAll(".tile-word, .tile-count, .wall-next b, .wall-ready li")];
@@ -441,6 +462,7 @@ def main(program, folder):
         check_update_rate(browser, kitchen)
         check_bad_pizza(browser, kitchen)
         wall(browser, kitchen, folder)
+        check_order_changes(browser, kitchen, folder)
         check_person_replaces_robots(kitchen, folder)
         browser.open(next(api for api in kitchen.apis.values() if answers(api)))
         browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live' && document.querySelector('.device') !== null")
