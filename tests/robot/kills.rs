@@ -49,7 +49,7 @@ async fn kill_repeatedly(form: &str, kills: u32, seed: u64) {
 /// Returns once the arm has begun another motion.
 async fn start_motion(controller: &mut Controller, arm: &Arm, ms: u64) {
     let (before, mut boot) = (arm.read_record().motions, None);
-    loop {
+    for _ in 0..12 {
         // The latest state may be that of a killed adapter, so each new boot gets the task.
         let find_boot = |c: &Controller| c.states.get("arm").filter(|s| s.mode == Mode::Automatic).map(|s| s.boot);
         let has_moved = || arm.read_record().motions > before;
@@ -62,9 +62,17 @@ async fn start_motion(controller: &mut Controller, arm: &Arm, ms: u64) {
         tokio::select! {
             found = changed => boot = Some(found),
             () = moved => return,
+            // Like a real controller, repeat an instruction that has no result.
+            () = tokio::time::sleep(Duration::from_secs(5)) => {
+                if boot.is_none() || !controller.states["arm"].cmds.is_empty() {
+                    continue;
+                }
+                eprintln!("An instruction has no result after 5 s");
+            }
         }
         send_motion(controller, ms, ENDLESS_MS);
     }
+    panic!("the arm did not move: {:#?}", controller.states);
 }
 
 fn send_motion(controller: &mut Controller, ms: u64, max_ms: u64) {
