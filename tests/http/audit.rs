@@ -35,6 +35,8 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
         "/v1/pizzas/{id}/remake" => json!({ "actor": "ann", "reason": "seen" }),
         "/v1/incidents/{id}/decision" => json!({ "decision": "good", "actor": "ann", "reason": "seen" }),
         "/v1/tokens" => json!({ "name": "ann", "role": "viewer" }),
+        // These replicas send no webhooks.
+        "/v1/webhooks/{id}" if method == "PUT" => json!({ "url": "https://192.0.43.8/" }),
         // Node 1 is already a member, at another address, so the request is refused immediately.
         "/v1/cluster/join" => json!({ "node": 1, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
         "/v1/cluster/maintenance" => json!({ "node": 1, "on": false }),

@@ -26,3 +26,4 @@ mod support;
 mod syslog;
 mod texts;
 mod thieves;
+mod webhooks;

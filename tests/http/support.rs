@@ -198,6 +198,7 @@ pub fn sources(node: &RaftNode, stop: &CancellationToken) -> Sources {
         },
         access: access::Options::open(),
         polled: Some(ChangeLimits { margin_ms: 0, accept_configuration: true }),
+        webhooks: Default::default(),
         more_metrics: Some(std::sync::Arc::new(brigade::telemetry::record())),
         stop: stop.clone(),
     }

@@ -35,11 +35,13 @@ impl Backend {
     /// Runs the periodic work until `stop` is cancelled. `dialer` connects to the kitchens in poll mode.
     pub async fn run(self, dialer: Dialer, stop: CancellationToken) {
         let (rounds, changes) = (self.clone().rounds(), self.clone().follow_changes());
+        let webhooks = brigade_webhook::dispatch(self.store().clone(), self.0.webhook_sender.clone());
         let poller = Poller::new(self, &dialer);
         tokio::select! {
             () = stop.cancelled() => {}
             () = rounds => {}
             () = changes => {}
+            () = webhooks => {}
             () = poller.run() => {}
         }
     }
@@ -169,6 +171,7 @@ impl Backend {
             .write(move |c| {
                 Box::pin(async move {
                     store::prune_logs(c, wall.saturating_sub(logs)).await?;
+                    store::prune_deliveries(c, wall.saturating_sub(logs)).await?;
                     store::prune_changes(c, wall.saturating_sub(changes)).await
                 })
             })

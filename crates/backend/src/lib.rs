@@ -82,6 +82,7 @@ struct Inner {
     booking: tokio::sync::Mutex<()>,
     streams: Arc<Semaphore>,
     limits: access::Limits,
+    webhook_sender: Arc<brigade_webhook::Sender>,
     /// Cancelling this token ends all waiting requests and tasks.
     stop: CancellationToken,
 }
@@ -97,6 +98,9 @@ impl Backend {
         let store = Store::open(&options).await?;
         let backend = Self(Arc::new(Inner {
             limits: access::Limits::new(&options),
+            webhook_sender: Arc::new(
+                brigade_webhook::Sender::new(options.webhooks.clone()).map_err(Error::WebhookAuthority)?,
+            ),
             options,
             store,
             clock,

@@ -52,6 +52,9 @@ pub struct Options {
     pub logs_keep_hours: u64,
     /// Maximum number of PostgreSQL connections, 2 to 200. Has no effect on SQLite, which uses one writer and four readers.
     pub connections: u32,
+    /// Addresses that webhooks may reach, and the CAs of their receivers.
+    #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
+    pub webhooks: brigade_webhook::Options,
     /// Options for the backend's own log.
     pub log: telemetry::Options,
 }
@@ -88,6 +91,7 @@ impl Default for Options {
             started_fail_ms: 3_600_000,
             logs_keep_hours: 168,
             connections: 16,
+            webhooks: Default::default(),
             log: telemetry::Options::default(),
         }
     }

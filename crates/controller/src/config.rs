@@ -144,6 +144,9 @@ pub struct Config {
     /// Where to export order traces. None disables tracing.
     #[serde(default)]
     pub traces: Option<traces::Options>,
+    /// Addresses that webhooks may reach, and the CAs of their receivers.
+    #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
+    pub webhooks: brigade_webhook::Options,
     /// Log format and filter.
     #[serde(default)]
     pub log: telemetry::Options,

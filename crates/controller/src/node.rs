@@ -8,6 +8,7 @@ pub mod backups;
 mod chronicle;
 pub mod syslog;
 pub mod traces;
+mod webhooks;
 
 use std::fs::{File, TryLockError};
 use std::net::SocketAddr;
@@ -44,6 +45,7 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let (_, api_address) = config.listen_addresses()?;
     let access = config.access_options()?;
     let signing_key = config.read_signing_key()?;
+    let webhook_sender = brigade_webhook::Sender::new(config.webhooks.clone()).context("webhooks.ca")?;
     config.unsafe_notes().iter().for_each(|note| warn!("{note}"));
     let _own = claim(&config.data_dir)?;
     let Opened { tls, broker, peers, api, chronicle, node } = open(&config).await?;
@@ -73,11 +75,13 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
         dialer: dialer.clone(),
         access: access.clone(),
         polled: config.backend.as_ref().filter(|b| b.mode == Mode::Poll).map(BackendConfig::change_limits),
+        webhooks: config.webhooks.clone(),
         more_metrics: Some(Arc::new(telemetry::record())),
         stop: services.stop.clone(),
     };
     services.spawn(serve_api(api, sources, acceptor));
     services.spawn(http::access::ensure_admin_token(node.clone(), access, services.stop.clone()));
+    services.spawn(webhooks::run(node.clone(), webhook_sender, services.stop.clone()));
     if let Some(traces) = config.traces.clone() {
         services.spawn(traces::follow(node.clone(), config.kitchen.to_string(), traces, services.stop.clone()));
     }

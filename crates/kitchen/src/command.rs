@@ -128,6 +128,8 @@ pub enum Command {
         /// Hours since 1970.
         hour: u64,
     },
+    /// Changes a webhook or its deliveries. Since rules version 6.
+    ChangeWebhook(crate::webhooks::WebhookChange),
     /// Records how much of the audit log the syslog server has received. Since rules version 4.
     NoteAuditSent {
         /// Number of the last record that was delivered.

@@ -51,6 +51,7 @@ impl Kitchen {
             | Command::RevokeToken { .. }
             | Command::NoteTokenUse { .. }
             | Command::NoteAuditSent { .. }
+            | Command::ChangeWebhook(_)
             | Command::NoteAct { .. }
             | Command::TakeCharge { .. } => false,
         };

@@ -22,6 +22,7 @@ pub mod rules;
 pub mod schedule;
 pub mod state;
 pub mod status;
+pub mod webhooks;
 pub mod work;
 
 use std::collections::BTreeSet;
@@ -158,6 +159,9 @@ pub struct Meta {
     /// Number of the last audit record that was delivered to the syslog server. Since rules version 4.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub audit_sent: u64,
+    /// Number of the last webhook delivery. Since rules version 6.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub deliveries: u64,
     /// Maximum duration of a bake in any oven. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_ms_max: Option<Millis>,
@@ -217,6 +221,8 @@ pub struct Kitchen {
     incidents: Incidents,
     escalations: Table<u64, Escalation>,
     feed: Feed,
+    webhooks: Table<String, webhooks::WebhookRow>,
+    deliveries: Table<webhooks::DeliveryKey, webhooks::Delivery>,
     tokens: Tokens,
     holds: Table<HoldTarget, Vec<Hold>>,
     scratch: Scratch,
@@ -241,6 +247,8 @@ impl PartialEq for Kitchen {
             && self.incidents == other.incidents
             && self.escalations == other.escalations
             && self.feed == other.feed
+            && self.webhooks == other.webhooks
+            && self.deliveries == other.deliveries
             && self.tokens == other.tokens
             && self.holds == other.holds
     }
@@ -292,6 +300,7 @@ impl Kitchen {
             Command::RevokeToken { token, even_last, actor } => self.revoke_token(token, *even_last, actor),
             Command::NoteTokenUse { token, hour } => self.note_token_use(token, *hour),
             Command::NoteAuditSent { upto } => Ok(self.note_audit_sent(*upto)),
+            Command::ChangeWebhook(change) => self.change_webhook(change),
             Command::NoteAct { .. } => Ok(Reply::Done),
             Command::TakeCharge { node, incarnation, gap_measured, kitchen } => {
                 self.name_kitchen(kitchen);

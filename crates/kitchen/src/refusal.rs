@@ -123,6 +123,12 @@ pub enum Refusal {
     /// No token has this ID.
     #[error("there is no token {token}: see /v1/tokens")]
     UnknownToken { token: TokenId },
+    /// No webhook has this ID.
+    #[error("there is no webhook {webhook}: see /v1/webhooks")]
+    UnknownWebhook { webhook: String },
+    /// The webhook's log has no delivery with this number.
+    #[error("this webhook has no delivery {number}: see its delivery log")]
+    UnknownDelivery { number: u64 },
     /// The ID is already in use by a different token.
     #[error("token {token} already exists with different content: use a new ID for a new token")]
     TokenKeyReused { token: TokenId },

@@ -48,6 +48,8 @@ impl Rules {
     pub const CLEARED_LANES: Self = Self(6);
     /// Orders can be placed for later, named and changed (`orders::later`, `orders::identity`, `orders::changes`).
     pub const ORDER_CHANGES: Self = Self(6);
+    /// Status changes are queued for webhooks (`webhooks`).
+    pub const WEBHOOKS: Self = Self(6);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(6);
 }
@@ -85,6 +87,7 @@ impl Command {
             Self::LimitBakes { .. } | Self::DirectDevice { directive: Directive::HeatOff, .. } => Rules::SAFE_FOOD,
             Self::AddToken { new, .. } if new.role == Role::Shop => Rules::SAFE_FOOD,
             Self::NoteAuditSent { .. } => Rules::OWNED_HOLDS,
+            Self::ChangeWebhook(_) => Rules::WEBHOOKS,
             Self::IdentifyCluster { .. }
             | Self::NoteRival(_)
             | Self::RecordForeignReport { .. }

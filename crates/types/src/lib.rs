@@ -10,6 +10,7 @@ pub mod report;
 pub mod text;
 pub mod ticket;
 pub mod vocabulary;
+pub mod webhook;
 
 pub use cluster_id::ClusterId;
 pub use conveyor::Conveyor;

@@ -33,6 +33,7 @@ mod table;
 pub mod token;
 pub(super) mod tokens;
 mod top;
+mod webhooks;
 
 pub(super) use enrol::{passwords::Passwords, rules::rules as broker_rules};
 
@@ -142,6 +143,9 @@ pub enum Action {
     /// Manage API tokens: list, add, revoke.
     #[command(subcommand)]
     Tokens(tokens::Tokens),
+    /// Manage the webhooks of a kitchen or the main backend.
+    #[command(subcommand)]
+    Webhooks(webhooks::Webhooks),
     /// List audited requests with their actor, time, reason and outcome.
     Audit(audit::Audit),
     /// Collect diagnostics from all replicas into one archive, with secrets removed.
@@ -196,6 +200,7 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Restore(action) => backup::restore(&session, &action, out),
         Action::Certs => certs::run(&session, out).await,
         Action::Tokens(tokens) => tokens::run(&session, tokens, out).await,
+        Action::Webhooks(action) => webhooks::run(&session, action, out).await,
         Action::Audit(audit) => audit::run(&session, audit, out).await,
         Action::DebugBundle(action) => bundle::run(&session, &action, out).await,
         Action::Top(top) => top::run(&session, &top, out).await,

@@ -124,6 +124,7 @@ impl Site {
             tls: None,
             bake_ms_max: BAKE_MS_MAX,
             traces: None,
+            webhooks: Default::default(),
             access: match &self.token {
                 Some(_) => AccessConfig::closed(self.admin_token()),
                 None => AccessConfig::open(),

@@ -117,6 +117,7 @@ impl Site {
             tls: None,
             bake_ms_max: BAKE_MS_MAX,
             traces: None,
+            webhooks: Default::default(),
             access: AccessConfig::closed(self.admin_token()),
             backend: None,
             incarnation: 1,

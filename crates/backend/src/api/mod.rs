@@ -23,6 +23,7 @@ mod requester;
 mod settings;
 mod tokens;
 mod views;
+mod webhooks;
 
 use std::sync::Arc;
 
@@ -51,6 +52,7 @@ const BODY_MAX: usize = 2 << 20;
         (name = "orders", description = "Place and track orders."),
         (name = "kitchens", description = "Registered kitchens, and their exchange with the backend."),
         (name = "access", description = "Tokens and the audit log."),
+        (name = "webhooks", description = "Signed messages about the status of orders."),
         (name = "operation", description = "Configuration, logs, escalations and health checks.")
     ),
     security(("token" = []))
@@ -99,6 +101,10 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(kitchens::statistics))
         .routes(routes!(tokens::list, tokens::add))
         .routes(routes!(tokens::revoke))
+        .routes(routes!(webhooks::list))
+        .routes(routes!(webhooks::put, webhooks::remove))
+        .routes(routes!(webhooks::list_deliveries))
+        .routes(routes!(webhooks::redeliver))
         .routes(routes!(audit::list))
         .routes(routes!(health::livez))
         .routes(routes!(health::readyz))

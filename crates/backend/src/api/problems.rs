@@ -35,6 +35,10 @@ problems! {
     UnknownEscalation = 404 "unknown-escalation" "Unknown escalation",
     /// The token does not exist.
     UnknownToken = 404 "unknown-token" "Unknown token",
+    /// No webhook has this ID.
+    UnknownWebhook = 404 "unknown-webhook" "Unknown webhook",
+    /// The webhook's log has no delivery with this number.
+    UnknownDelivery = 404 "unknown-delivery" "Unknown delivery",
     /// The order is closed and can't be cancelled.
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
     /// The state of the order does not allow this request.
@@ -51,6 +55,8 @@ problems! {
     UnsupportedMediaType = 415 "unsupported-media-type" "Unsupported media type",
     /// The JSON does not have the expected structure, or a value is out of range.
     Invalid = 422 "invalid" "Invalid request",
+    /// The webhook's URL is invalid, can't be resolved, or leads to an internal address.
+    WebhookTarget = 422 "webhook-target" "Webhook URL not allowed",
     /// The JSON contains an unknown field.
     UnknownField = 422 "unknown-field" "Unknown field",
     /// No kitchen offers the recipe.

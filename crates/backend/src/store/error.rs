@@ -6,6 +6,9 @@ pub enum Error {
     /// The database can't be opened.
     #[error("the database can't be opened")]
     Open(#[source] sqlx::Error),
+    /// The backend can't start, because the CA file for webhooks is unusable.
+    #[error("the file in webhooks.ca can't be used")]
+    WebhookAuthority(#[source] brigade_net::tls::Error),
     /// The schema can't be migrated.
     #[error("the database schema can't be migrated")]
     Migrate(#[source] sqlx::migrate::MigrateError),

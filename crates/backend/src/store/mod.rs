@@ -7,6 +7,7 @@ mod audit;
 mod changes;
 mod claims;
 mod configurations;
+mod deliveries;
 mod early_cancellations;
 mod error;
 mod file;
@@ -15,6 +16,7 @@ mod kitchens;
 mod logs;
 mod orders;
 mod tokens;
+mod webhooks;
 mod writer;
 
 use futures::future::BoxFuture;
@@ -28,6 +30,7 @@ pub use audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
 pub use changes::{REVOCATION, prune_changes};
 pub use claims::{Claim, claim, renew_claims};
 pub use configurations::{StoredConfiguration, put_configuration};
+pub use deliveries::{prune_deliveries, redeliver};
 pub use early_cancellations::{add_early_cancellation, find_early_cancellation};
 pub use error::Error;
 pub use history::HistoryRow;
@@ -39,15 +42,17 @@ pub use orders::{
     Change, NewOrder, OrderFilter, OrderRow, amend_order, change_order, insert_order, lock_order, order_in,
 };
 pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, token_in};
+pub use webhooks::{put_webhook, remove_webhook};
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 3] = [
+const MIGRATIONS: [(&str, &str); 4] = [
     ("the tables", include_str!("schema.sql")),
     ("access control", include_str!("access.sql")),
     ("changes to orders", include_str!("amendments.sql")),
+    ("webhooks", include_str!("webhooks.sql")),
 ];
 
 /// The database. Clones share its connections.

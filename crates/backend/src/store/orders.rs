@@ -9,6 +9,7 @@ use crate::order::{Standing, State};
 use brigade_protocol::Id;
 
 use super::changes::note;
+use super::deliveries::queue_deliveries;
 use super::history::add_history;
 use super::{Error, Store, flag, id, int, json, maybe_id, number, text, to_json};
 
@@ -182,6 +183,7 @@ pub async fn insert_order(connection: &mut AnyConnection, new: &NewOrder, wall: 
     }
     let change = Change { standing, what: "placed".to_owned(), reason: None, returned_by: None, why: new.why.clone() };
     add_history(connection, &new.id, 1, &change, wall).await?;
+    queue_deliveries(connection, &new.id, &new.body, &new.client, &change, wall).await?;
     note(connection, new.kitchen.iter(), &new.id, wall).await?;
     Ok(true)
 }
@@ -205,6 +207,9 @@ pub async fn change_order(
         return Ok(false);
     }
     add_history(connection, &row.id, row.revision + 1, change, wall).await?;
+    if (standing.state, &standing.kitchen) != (row.standing.state, &row.standing.kitchen) {
+        queue_deliveries(connection, &row.id, &row.body, &row.client, change, wall).await?;
+    }
     let (before, after) = (row.standing.kitchen.iter(), standing.kitchen.iter());
     let after = after.filter(|kitchen| row.standing.kitchen.as_ref() != Some(kitchen));
     note(connection, before.chain(after), &row.id, wall).await?;

@@ -20,3 +20,4 @@ mod support;
 mod tokens;
 mod two_instances;
 mod upgrading;
+mod webhooks;

@@ -13,6 +13,7 @@ use tokio::sync::mpsc;
 use brigade_replica::RaftNode;
 
 use super::Api;
+use super::access::Caller;
 use super::problems::{Kind, Problem};
 
 /// Maximum number of chunks buffered for a slow client.
@@ -24,7 +25,7 @@ pub const BACKUPS_MAX: usize = 1;
 /// `GET /v1/cluster/backup`: returns a backup of the whole kitchen, as a file.
 ///
 /// The backup contains the state that this replica has applied. Check the file with `brigade ctl verify`. This request also works without a quorum.
-/// Each replica can create only one backup at a time.
+/// Each replica can create only one backup at a time. While the kitchen has webhooks, a root token is required, because the backup contains their secrets.
 #[utoipa::path(
     get,
     path = "/v1/cluster/backup",
@@ -39,7 +40,10 @@ pub const BACKUPS_MAX: usize = 1;
         ),
     ),
 )]
-pub async fn back_up(State(api): State<Api>) -> Result<Response, Problem> {
+pub async fn back_up(State(api): State<Api>, caller: Caller) -> Result<Response, Problem> {
+    if !may_read(&api, &caller) {
+        return Err(Problem::new(Kind::Forbidden, "the backup contains the secrets of webhooks: use a root token"));
+    }
     let permit = Arc::clone(&api.0.backups).try_acquire_owned().map_err(|_| {
         Problem::new(Kind::TooManyRequests, "this replica is already creating a backup: wait, or use another replica")
             .retry_after(30)
@@ -53,10 +57,16 @@ pub async fn back_up(State(api): State<Api>) -> Result<Response, Problem> {
     });
     let body = Body::from_stream(
         futures::stream::unfold(pieces, |mut pieces| async { pieces.recv().await.map(|piece| (piece, pieces)) })
+            // A webhook may have been added just before the snapshot was taken.
+            .take_while(move |_| std::future::ready(may_read(&api, &caller)))
             .boxed(),
     );
     let headers = [(header::CONTENT_TYPE, "application/octet-stream".to_owned()), (header::CONTENT_DISPOSITION, name)];
     Ok((headers, body).into_response())
+}
+
+fn may_read(api: &Api, caller: &Caller) -> bool {
+    caller.is_root() || api.node().with_kitchen(|kitchen| kitchen.webhooks().next().is_none())
 }
 
 type Piece = io::Result<Bytes>;

@@ -34,6 +34,7 @@ use super::requester::{ACTOR_HEADER, ACTOR_LENGTH_MAX, REASON_HEADER, REASON_LEN
         (name = "people", description = "Questions and problems that require a person's attention."),
         (name = "events", description = "Current and past events."),
         (name = "access", description = "Tokens, access rights and the audit log. docs/operate/access.md lists the roles for each route."),
+        (name = "webhooks", description = "Signed messages about the status of orders."),
         (name = "cluster", description = "The controller cluster and its replicas."),
         (name = "backend", description = "The exchange with the main backend in poll mode."),
         (name = "monitoring", description = "Health checks and metrics."),

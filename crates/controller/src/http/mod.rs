@@ -45,6 +45,7 @@ mod requester;
 mod shares;
 mod tokens;
 pub mod views;
+mod webhooks;
 
 use std::sync::{Arc, OnceLock};
 
@@ -91,6 +92,8 @@ pub struct Sources {
     /// Limits on what the backend may change in poll mode. None if the kitchen is not in poll mode, in which case exchange requests
     /// are rejected.
     pub polled: Option<ChangeLimits>,
+    /// Addresses that webhooks may reach.
+    pub webhooks: brigade_webhook::Options,
     /// Metrics of this process, from its recorder.
     pub more_metrics: Option<MoreMetrics>,
     /// Ends event streams when the process is stopping.
@@ -250,6 +253,10 @@ fn operator_routes() -> OpenApiRouter<Api> {
         .routes(routes!(tokens::access))
         .routes(routes!(tokens::list, tokens::add))
         .routes(routes!(tokens::revoke))
+        .routes(routes!(webhooks::list))
+        .routes(routes!(webhooks::put, webhooks::remove))
+        .routes(routes!(webhooks::list_deliveries))
+        .routes(routes!(webhooks::redeliver))
         .routes(routes!(cluster::show))
         .routes(routes!(cluster::transfer))
         .routes(routes!(cluster::join))

@@ -47,6 +47,10 @@ problems! {
     UnknownIncident = 404 "unknown-incident" "Unknown or closed incident",
     /// No token has this ID.
     UnknownToken = 404 "unknown-token" "Unknown token",
+    /// No webhook has this ID.
+    UnknownWebhook = 404 "unknown-webhook" "Unknown webhook",
+    /// The webhook's log has no delivery with this number.
+    UnknownDelivery = 404 "unknown-delivery" "Unknown delivery",
     /// No recipe has the ID in the path.
     NoSuchRecipe = 404 "no-such-recipe" "No such recipe",
     /// The menu has no such recipe, option or ingredient.
@@ -89,6 +93,8 @@ problems! {
     UnsupportedMediaType = 415 "unsupported-media-type" "Unsupported media type",
     /// A field is missing, has the wrong type or is out of range.
     Invalid = 422 "invalid" "Invalid request",
+    /// The webhook's URL is invalid, can't be resolved, or leads to an internal address.
+    WebhookTarget = 422 "webhook-target" "Webhook URL not allowed",
     /// The request body has an unknown field.
     UnknownField = 422 "unknown-field" "Unknown field",
     /// The order contains a recipe that is not on the menu.
@@ -224,6 +230,8 @@ impl From<Refusal> for Problem {
             Refusal::StaleEpoch { .. } => of(Kind::StaleEpoch),
             Refusal::UnknownIncident { incident } => of(Kind::UnknownIncident).with("incident", incident),
             Refusal::UnknownToken { token } => of(Kind::UnknownToken).with("token", token.as_str()),
+            Refusal::UnknownWebhook { .. } => of(Kind::UnknownWebhook),
+            Refusal::UnknownDelivery { .. } => of(Kind::UnknownDelivery),
             Refusal::TokenKeyReused { token } => of(Kind::IdempotencyKeyReused).with("token", token.as_str()),
             Refusal::LastAdmin { token } => of(Kind::LastAdmin).with("token", token.as_str()),
             Refusal::Invalid { .. } => of(Kind::Invalid),

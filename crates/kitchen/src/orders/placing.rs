@@ -250,8 +250,9 @@ impl Kitchen {
         self.report_order_status(order);
     }
 
-    /// Reports the order's status to the backend, if the order came from there.
+    /// Reports the order's status to the webhooks, and to the backend if the order came from there.
     fn report_order_status(&mut self, order: &Order) {
+        self.queue_deliveries(order);
         let Some(assignment) = order.assignment else { return };
         let (order, status, reason) = (order.id.clone(), order.status, order.reason.clone());
         self.queue_backend_news(News::Order { order, assignment: assignment.number, status, reason });

@@ -192,6 +192,7 @@ fn describe(command: &Command) -> Option<Description> {
             Some(("add_token", format!("tokens/{}", new.id), format!("{}, {}", new.name, new.role)))
         }
         Command::RevokeToken { token, .. } => plain("revoke_token", format!("tokens/{token}")),
+        Command::ChangeWebhook(change) => change.describe(),
         Command::NoteAct { act, .. } => Some(describe_act(act)),
         Command::NoteTokenUse { .. }
         | Command::NoteAuditSent { .. }

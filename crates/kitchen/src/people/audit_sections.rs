@@ -38,6 +38,7 @@ impl Section {
         match record.action.as_str() {
             _ if matches!(record.outcome, AuditOutcome::Refused | AuditOutcome::Unchanged) => Self::NoEffect,
             _ if record.object.starts_with("orders/") => Self::Orders,
+            "put_webhook" | "remove_webhook" => Self::Administration,
             "transfer_leadership" => Self::Transfers,
             "add_token" | "revoke_token" | "put_recipe" | "remove_recipe" | "put_settings" | "join_cluster"
             | "leave_cluster" => Self::Administration,

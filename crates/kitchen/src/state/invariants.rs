@@ -16,7 +16,7 @@ pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 pub const DEAR: &str = "derived indexes follow the rows";
 
 /// All invariants with their names.
-pub const ALL: [(&str, Invariant); 19] = [
+pub const ALL: [(&str, Invariant); 20] = [
     ("a pizza has at most one custodian", one_custodian),
     ("a lane has at most one pizza", one_pizza_per_lane),
     ("a step has at most one unfenced attempt", one_attempt_per_step),
@@ -33,6 +33,7 @@ pub const ALL: [(&str, Invariant); 19] = [
     ("a shortage has been reported to a person", crate::menu::shortages_are_reported),
     ("blocked lanes and open attempts agree", lanes_and_attempts_agree),
     ("the outbox instructs only what is open", outbox_is_live),
+    ("webhooks count their deliveries", crate::webhooks::check_deliveries),
     (DEAR, indexes_match_rows),
     ("orders in the state are open", orders_are_open),
     ("tokens have ids, names and hashes of their own", tokens_differ),

@@ -88,12 +88,14 @@ enum RowKey {
     Incident,
     Escalation,
     Feed,
+    Webhook,
+    Delivery,
     Token,
     Hold,
 }
 
 impl RowKey {
-    const ALL: [Self; 18] = [
+    const ALL: [Self; 20] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -110,6 +112,8 @@ impl RowKey {
         Self::Incident,
         Self::Escalation,
         Self::Feed,
+        Self::Webhook,
+        Self::Delivery,
         Self::Token,
         Self::Hold,
     ];
@@ -132,6 +136,8 @@ impl RowKey {
             Self::Incident => b'i',
             Self::Escalation => b'e',
             Self::Feed => b'f',
+            Self::Webhook => b'w',
+            Self::Delivery => b'y',
             Self::Token => b't',
             Self::Hold => b'h',
         }
@@ -201,6 +207,8 @@ macro_rules! each_table {
         $do!(Incident, incidents);
         $do!(Escalation, escalations);
         $do!(Feed, feed);
+        $do!(Webhook, webhooks);
+        $do!(Delivery, deliveries);
         $do!(Token, tokens);
         $do!(Hold, holds);
     };

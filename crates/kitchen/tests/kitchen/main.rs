@@ -33,4 +33,5 @@ mod retention;
 mod safe_food;
 mod scenarios;
 mod timed_unloads;
+mod webhooks;
 mod world;

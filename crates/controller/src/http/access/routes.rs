@@ -65,7 +65,7 @@ pub const OPEN: [Rule; 3] =
     [("GET", "/livez", Who::Anyone), ("GET", "/readyz", Who::Anyone), ("GET", "/openapi.json", Who::Anyone)];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 67] = [
+pub const RULES: [Rule; 72] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -133,6 +133,11 @@ pub const RULES: [Rule; 67] = [
     ("GET", "/v1/tokens", ADMIN_ONLY),
     ("POST", "/v1/tokens", Who::Root),
     ("DELETE", "/v1/tokens/{id}", ADMIN_ONLY),
+    ("GET", "/v1/webhooks", ADMIN_ONLY),
+    ("PUT", "/v1/webhooks/{id}", Who::Root),
+    ("DELETE", "/v1/webhooks/{id}", ADMIN_ONLY),
+    ("GET", "/v1/webhooks/{id}/deliveries", ADMIN_ONLY),
+    ("POST", "/v1/webhooks/{id}/redelivery", ADMIN_ONLY),
 ];
 
 /// Returns the callers that may use a route. HEAD is treated as GET.

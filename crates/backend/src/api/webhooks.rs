@@ -1,0 +1,158 @@
+//! Endpoints for webhooks and their delivery logs. The routes and fields are those of the kitchen's API.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json as JsonBody};
+
+use brigade_net::clock::wall_ms;
+use brigade_protocol::Id as IdText;
+use brigade_types::webhook::{Secret, Webhook};
+use brigade_webhook::api::{
+    DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
+};
+
+use crate::store::{self, AuditEntry};
+use crate::{Backend, check_new_id};
+
+use super::extract::{Id, Json, MaybeJson, Operator, Query};
+use super::problems::{Kind, Problem};
+use super::tokens::NO_STORE;
+
+/// `GET /v1/webhooks`: lists the webhooks, without their secrets.
+#[utoipa::path(
+    get,
+    path = "/v1/webhooks",
+    operation_id = "list_webhooks",
+    tag = "webhooks",
+    responses((status = 200, body = Webhooks)),
+)]
+pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Webhooks>, Problem> {
+    let mut items = Vec::new();
+    for webhook in backend.store().list_webhooks().await? {
+        items.push(WebhookView::of(&webhook, backend.store().count_deliveries(&webhook.id).await?, None));
+    }
+    Ok(JsonBody(Webhooks { items }))
+}
+
+/// `PUT /v1/webhooks/{id}`: adds or changes a webhook.
+///
+/// This needs a root token, because a webhook outlasts the token that added it.
+#[utoipa::path(
+    put,
+    path = "/v1/webhooks/{id}",
+    operation_id = "put_webhook",
+    tag = "webhooks",
+    params(("id" = IdText, Path, description = "Webhook ID.")),
+    request_body = WebhookBody,
+    responses(
+        (status = 201, body = WebhookView, description = "A secret was generated. Only this response contains it."),
+        (status = 200, body = WebhookView, description = "The webhook keeps its secret."),
+    ),
+    extensions(("x-problems" = json!([Kind::WebhookTarget, Kind::UnknownWebhook]))),
+)]
+pub async fn put(
+    State(backend): State<Backend>,
+    Operator(operator): Operator,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<IdText>,
+    Json(body): Json<WebhookBody>,
+) -> Result<Response, Problem> {
+    if !operator.is_root() {
+        return Err(Problem::new(
+            Kind::Forbidden,
+            "this request needs the root token: configure operator_token, and use it",
+        ));
+    }
+    check_new_id(&id)?;
+    let url =
+        backend.options().webhooks.check_target(&body.url).await.map_err(|e| Problem::new(Kind::WebhookTarget, e))?;
+    let webhook = body.build_webhook(id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
+    let (generated, entry) = (webhook.secret.clone(), entry.with_detail(body.describe_change(&url)));
+    backend.store().write(move |c| Box::pin(store::put_webhook(c, webhook, body.rotate_secret, entry))).await?;
+    let view = read_webhook(&backend, &id, Some(&generated)).await?;
+    let status = if view.secret.is_some() { StatusCode::CREATED } else { StatusCode::OK };
+    Ok((status, NO_STORE, view).into_response())
+}
+
+/// `DELETE /v1/webhooks/{id}`: removes a webhook and its deliveries.
+#[utoipa::path(
+    delete,
+    path = "/v1/webhooks/{id}",
+    operation_id = "remove_webhook",
+    tag = "webhooks",
+    params(("id" = IdText, Path, description = "Webhook ID.")),
+    responses((status = 200, body = WebhookView)),
+    extensions(("x-problems" = json!([Kind::UnknownWebhook]))),
+)]
+pub async fn remove(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<IdText>,
+) -> Result<JsonBody<WebhookView>, Problem> {
+    let view = read_webhook(&backend, &id, None).await?;
+    backend.store().write(move |c| Box::pin(store::remove_webhook(c, id.to_string(), entry))).await?;
+    Ok(view)
+}
+
+/// `GET /v1/webhooks/{id}/deliveries`: returns the delivery log.
+#[utoipa::path(
+    get,
+    path = "/v1/webhooks/{id}/deliveries",
+    operation_id = "list_webhook_deliveries",
+    tag = "webhooks",
+    params(("id" = IdText, Path, description = "Webhook ID."), DeliveryQuery),
+    responses((status = 200, body = WebhookDeliveries)),
+    extensions(("x-problems" = json!([Kind::UnknownWebhook]))),
+)]
+pub async fn list_deliveries(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+    Id(id): Id<IdText>,
+    Query(query): Query<DeliveryQuery>,
+) -> Result<JsonBody<WebhookDeliveries>, Problem> {
+    let limit = query.check_limit()?;
+    let webhook = find_webhook(&backend, &id).await?;
+    let found = backend.store().list_deliveries(&webhook.id, &query, limit).await?;
+    Ok(JsonBody(WebhookDeliveries { items: found.iter().map(|d| WebhookDelivery::of(d, wall_ms())).collect() }))
+}
+
+/// `POST /v1/webhooks/{id}/redelivery`: sends messages again.
+#[utoipa::path(
+    post,
+    path = "/v1/webhooks/{id}/redelivery",
+    operation_id = "redeliver_webhook",
+    tag = "webhooks",
+    params(("id" = IdText, Path, description = "Webhook ID.")),
+    request_body(content = Option<RedeliveryBody>),
+    responses((status = 200, body = WebhookView)),
+    extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::UnknownDelivery]))),
+)]
+pub async fn redeliver(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<IdText>,
+    MaybeJson(body): MaybeJson<RedeliveryBody>,
+) -> Result<JsonBody<WebhookView>, Problem> {
+    let webhook = find_webhook(&backend, &id).await?;
+    if !backend.store().write(move |c| Box::pin(store::redeliver(c, webhook.id, body.number, entry))).await? {
+        return Err(Problem::new(Kind::UnknownDelivery, "this webhook has no such delivery: see its delivery log"));
+    }
+    read_webhook(&backend, &id, None).await
+}
+
+async fn find_webhook(backend: &Backend, id: &IdText) -> Result<Webhook, Problem> {
+    let unknown = || Problem::new(Kind::UnknownWebhook, format!("there is no webhook {id}: see /v1/webhooks"));
+    backend.store().find_webhook(id.as_str()).await?.ok_or_else(unknown)
+}
+
+async fn read_webhook(
+    backend: &Backend,
+    id: &IdText,
+    generated: Option<&Secret>,
+) -> Result<JsonBody<WebhookView>, Problem> {
+    let webhook = find_webhook(backend, id).await?;
+    Ok(JsonBody(WebhookView::of(&webhook, backend.store().count_deliveries(&webhook.id).await?, generated)))
+}

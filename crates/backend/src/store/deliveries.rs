@@ -1,0 +1,138 @@
+//! The queue and log of webhook messages. A message is queued in the same transaction as the status change.
+//!
+//! Every instance sends messages. It claims one by postponing it, so another instance takes over if the first one dies.
+
+use sqlx::AnyConnection;
+use sqlx::any::AnyRow;
+
+use brigade_net::clock::wall_ms;
+use brigade_protocol::Id;
+use brigade_types::webhook::{Delivery, DeliveryState, Notice, SendResult};
+use brigade_webhook::api::DeliveryQuery;
+use brigade_webhook::{IN_FLIGHT_MAX, Job, Queue};
+
+use super::webhooks::webhook_of;
+use super::{AuditEntry, Change, Error, Store, add_audit, int, json, number, text, to_json};
+use crate::new_order::NewOrder;
+
+/// Duration of a claim: twice the time limit of an attempt.
+const CLAIM_MS: u64 = 30_000;
+
+fn delivery_of(row: &AnyRow) -> Result<Delivery, Error> {
+    Ok(Delivery {
+        number: number(row, "seq")?,
+        notice: json(&text(row, "notice")?, "a notice")?,
+        state: json(&to_json(&text(row, "state")?), "a delivery's state")?,
+        attempts: number(row, "attempts")? as u32,
+        failures: number(row, "failures")? as u32,
+        due_at: number(row, "due_wall")?,
+        last: json(&text(row, "result")?, "a delivery's result")?,
+    })
+}
+
+/// Queues the order's new status for each webhook that may see it. The caller has locked the order's row, so the numbers increase.
+pub(super) async fn queue_deliveries(
+    connection: &mut AnyConnection,
+    order: &Id,
+    body: &NewOrder,
+    client: &str,
+    change: &Change,
+    wall: u64,
+) -> Result<(), Error> {
+    let notice = Notice {
+        order: order.to_string(),
+        status: change.standing.state.to_string(),
+        wall,
+        reason: change.reason.clone().filter(|reason| !reason.is_empty()),
+        kitchen: change.standing.kitchen.as_ref().map(Id::to_string),
+        display_number: body.display_number.clone(),
+        reference: body.reference.clone(),
+    };
+    let sql =
+        "INSERT INTO deliveries (webhook, order_id, notice) SELECT id, $1, $2 FROM webhooks WHERE shop IN ('', $3)";
+    sqlx::query(sql).bind(order.as_str()).bind(to_json(&notice)).bind(client).execute(connection).await?;
+    Ok(())
+}
+
+/// Queues one delivery again, or all pending and failed ones. Returns false if the number is unknown.
+pub async fn redeliver(
+    connection: &mut AnyConnection,
+    id: String,
+    number: Option<u64>,
+    entry: AuditEntry,
+) -> Result<bool, Error> {
+    let sql = "UPDATE deliveries SET state = 'pending', failures = 0, due_wall = 0 \
+               WHERE webhook = $1 AND (seq = $2 OR ($2 < 0 AND state <> 'delivered'))";
+    let done = sqlx::query(sql).bind(id).bind(number.map_or(-1, int)).execute(&mut *connection).await?;
+    if number.is_some() && done.rows_affected() == 0 {
+        return Ok(false);
+    }
+    add_audit(connection, &entry.with_detail(number.map(|n| format!("delivery {n}")).unwrap_or_default())).await?;
+    Ok(true)
+}
+
+/// Deletes deliveries that ended before the given time.
+pub async fn prune_deliveries(connection: &mut AnyConnection, before_wall: u64) -> Result<(), Error> {
+    let sql = "DELETE FROM deliveries WHERE state <> 'pending' AND due_wall < $1";
+    sqlx::query(sql).bind(int(before_wall)).execute(connection).await?;
+    Ok(())
+}
+
+impl Store {
+    /// Returns a page of a webhook's deliveries, newest first.
+    pub async fn list_deliveries(
+        &self,
+        id: &str,
+        filter: &DeliveryQuery,
+        limit: usize,
+    ) -> Result<Vec<Delivery>, Error> {
+        let sql = "SELECT * FROM deliveries WHERE webhook = $1 AND $2 IN ('', state) AND $3 IN ('', order_id) AND seq < $4 \
+                   ORDER BY seq DESC LIMIT $5";
+        let query = sqlx::query(sql).bind(id).bind(filter.state.map_or("", DeliveryState::as_str));
+        let query = query.bind(filter.order.as_ref().map_or("", |order| order.as_str()));
+        let query = query.bind(filter.before.map_or(i64::MAX, int)).bind(int(limit as u64));
+        query.fetch_all(&self.read).await?.iter().map(delivery_of).collect()
+    }
+
+    /// Replaces a delivery by compare-and-set. Returns false on a conflict.
+    async fn update_delivery(&self, new: Delivery, attempts: u32, due_wall: Option<u64>) -> Result<bool, Error> {
+        let sql = "UPDATE deliveries SET state = $1, attempts = $2, failures = $3, due_wall = $4, result = $5 \
+                   WHERE seq = $6 AND attempts = $7 AND $8 IN (-1, due_wall)";
+        let query =
+            sqlx::query(sql).bind(new.state.as_str()).bind(i64::from(new.attempts)).bind(i64::from(new.failures));
+        let query = query.bind(int(new.due_at)).bind(to_json(&new.last)).bind(int(new.number));
+        let query = query.bind(i64::from(attempts)).bind(due_wall.map_or(-1, int));
+        self.write(move |c| Box::pin(async move { Ok(query.execute(c).await?.rows_affected() == 1) })).await
+    }
+}
+
+impl Queue for Store {
+    type Error = Error;
+
+    async fn list_due(&self) -> Result<Vec<Job>, Error> {
+        let busy = "SELECT * FROM webhooks WHERE EXISTS (SELECT 1 FROM deliveries WHERE webhook = webhooks.id AND state = 'pending')";
+        let due = "SELECT * FROM deliveries d WHERE webhook = $1 AND state = 'pending' AND due_wall <= $2 AND NOT EXISTS \
+                   (SELECT 1 FROM deliveries WHERE webhook = $1 AND order_id = d.order_id AND state = 'pending' AND seq < d.seq) \
+                   ORDER BY seq LIMIT $3";
+        let mut jobs = Vec::new();
+        for row in sqlx::query(busy).fetch_all(&self.read).await? {
+            let webhook = webhook_of(&row)?;
+            let query = sqlx::query(due).bind(&webhook.id).bind(int(wall_ms())).bind(IN_FLIGHT_MAX as i64);
+            for row in query.fetch_all(&self.read).await? {
+                jobs.push(Job { webhook: webhook.clone(), delivery: delivery_of(&row)? });
+            }
+        }
+        Ok(jobs)
+    }
+
+    async fn claim_job(&self, Job { delivery, .. }: &Job) -> Result<bool, Error> {
+        let claimed = Delivery { due_at: wall_ms() + CLAIM_MS, ..delivery.clone() };
+        self.update_delivery(claimed, delivery.attempts, Some(delivery.due_at)).await
+    }
+
+    async fn record_result(&self, job: &Job, result: SendResult) -> Result<(), Error> {
+        let mut delivery = job.delivery.clone();
+        delivery.record_attempt(result, wall_ms());
+        self.update_delivery(delivery, job.delivery.attempts, None).await.map(drop)
+    }
+}

@@ -1,0 +1,63 @@
+//! Reads and writes webhooks. `deliveries` contains their messages.
+
+use sqlx::AnyConnection;
+use sqlx::any::AnyRow;
+
+use brigade_types::webhook::{DeliveryState, Webhook};
+
+use super::{AuditEntry, Error, Store, add_audit, json, number, text, to_json};
+
+pub(super) fn webhook_of(row: &AnyRow) -> Result<Webhook, Error> {
+    let shop = Some(text(row, "shop")?).filter(|shop| !shop.is_empty());
+    Ok(Webhook { id: text(row, "id")?, url: text(row, "url")?, shop, secret: json(&text(row, "secret")?, "a secret")? })
+}
+
+impl Store {
+    pub async fn list_webhooks(&self) -> Result<Vec<Webhook>, Error> {
+        sqlx::query("SELECT * FROM webhooks ORDER BY id").fetch_all(&self.read).await?.iter().map(webhook_of).collect()
+    }
+
+    pub async fn find_webhook(&self, id: &str) -> Result<Option<Webhook>, Error> {
+        let row = sqlx::query("SELECT * FROM webhooks WHERE id = $1").bind(id).fetch_optional(&self.read).await?;
+        row.as_ref().map(webhook_of).transpose()
+    }
+
+    /// Returns the number of deliveries in each of `DeliveryState::ALL`.
+    pub async fn count_deliveries(&self, id: &str) -> Result<[u64; 3], Error> {
+        let sql = "SELECT CAST(COUNT(*) AS BIGINT) AS total FROM deliveries WHERE webhook = $1 AND state = $2";
+        let mut counts = [0; 3];
+        for state in DeliveryState::ALL {
+            let row = sqlx::query(sql).bind(id).bind(state.as_str()).fetch_one(&self.read).await?;
+            counts[state as usize] = number(&row, "total")?;
+        }
+        Ok(counts)
+    }
+}
+
+/// Adds or changes a webhook. An existing one keeps its secret, unless `rotate_secret` is set.
+pub async fn put_webhook(
+    connection: &mut AnyConnection,
+    new: Webhook,
+    rotate_secret: bool,
+    entry: AuditEntry,
+) -> Result<(), Error> {
+    // An order that changed while an earlier webhook with this ID was being removed may have left a delivery.
+    delete_orphans(connection, &new.id).await?;
+    let sql = "INSERT INTO webhooks (id, url, shop, secret) VALUES ($1, $2, $3, $4) ON CONFLICT (id) DO UPDATE \
+               SET url = $2, shop = $3, secret = CASE WHEN $5 = 1 THEN $4 ELSE webhooks.secret END";
+    let query = sqlx::query(sql).bind(new.id).bind(new.url).bind(new.shop.unwrap_or_default());
+    query.bind(to_json(&new.secret)).bind(i64::from(rotate_secret)).execute(&mut *connection).await?;
+    add_audit(connection, &entry).await
+}
+
+pub async fn remove_webhook(connection: &mut AnyConnection, id: String, entry: AuditEntry) -> Result<(), Error> {
+    sqlx::query("DELETE FROM webhooks WHERE id = $1").bind(&id).execute(&mut *connection).await?;
+    delete_orphans(connection, &id).await?;
+    add_audit(connection, &entry).await
+}
+
+async fn delete_orphans(connection: &mut AnyConnection, id: &str) -> Result<(), Error> {
+    let sql = "DELETE FROM deliveries WHERE webhook = $1 AND NOT EXISTS (SELECT 1 FROM webhooks WHERE id = $1)";
+    sqlx::query(sql).bind(id).execute(connection).await?;
+    Ok(())
+}

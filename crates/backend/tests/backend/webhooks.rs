@@ -1,0 +1,63 @@
+//! Tests the backend's webhooks with a real receiver.
+
+#[path = "../../../../tests/support/receiver.rs"]
+mod receiver;
+
+use brigade_backend::Options;
+use brigade_protocol::exchange::Progress;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::kitchen::id;
+use super::support::{Instance, Site, both, column, wait_for};
+use receiver::{Receiver, STALL, allow_loopback, list_statuses};
+
+async fn put_webhook(api: &Instance, id: &str, body: Value) -> Value {
+    api.call(&api.root, Method::PUT, &format!("/v1/webhooks/{id}"), Some(&body)).await.1
+}
+
+both! {
+    async fn statuses_arrive_in_order_after_outage_of_receiver(site: Site) {
+        site.options = Options { webhooks: allow_loopback(), ..site.options };
+        site.first = site.another().await;
+        let (api, _second) = (&site.first, site.another().await);
+        let (receiver, stalled) = (Receiver::start(503).await, Receiver::start(STALL).await);
+        put_webhook(api, "stalled", json!({ "url": stalled.url })).await;
+        let added = put_webhook(api, "w", json!({ "url": receiver.url, "shop": "shop" })).await;
+        let mut line = api.register("k1").await;
+        api.put("/v1/orders/foreign", &json!({ "items": ["margherita"] })).await;
+        api.place("o1").await;
+        line.turn(0).await;
+        line.kitchen.report_progress(&id("o1"), Progress::Ready);
+        line.turn(0).await;
+        let read_log = async |field| column(&api.get("/v1/webhooks/w/deliveries").await, field);
+        wait_for("a failure", || async { read_log("result").await.contains(&json!("503 Service Unavailable")) }).await;
+        assert_eq!(list_statuses(&receiver.wait_until(|_| true).await, "o1"), ["ASSIGNED"]);
+
+        receiver.respond_with(200);
+        wait_for("all deliveries", || async { read_log("state").await == ["delivered"; 3] }).await;
+        let all = receiver.wait_until(|_| true).await;
+        assert_eq!(list_statuses(&all, "o1"), ["ASSIGNED", "ACCEPTED", "READY"]);
+        assert!(all.iter().all(|request| request.is_signed_with(&added["secret"]) && request.read_data("id") == "o1"));
+
+        let rotated = put_webhook(api, "w", json!({ "url": receiver.url, "rotate_secret": true })).await;
+        api.post("/v1/webhooks/w/redelivery", &json!({ "number": read_log("number").await[0] })).await;
+        receiver.wait_until(|all| all.iter().any(|request| request.is_signed_with(&rotated["secret"]))).await;
+        api.delete(&api.operator, "/v1/webhooks/w").await;
+        assert_eq!(put_webhook(api, "w", json!({ "url": receiver.url })).await["delivered"], 0);
+    }
+
+    async fn webhook_needs_root_and_public_target_and_hides_secret(site: Site) {
+        let api = &site.first;
+        // Without orders, nothing is sent.
+        let body = json!({ "url": "https://192.0.43.8/private-path" });
+        assert_eq!(api.put("/v1/webhooks/w", &body).await.0, 403);
+        assert_eq!(put_webhook(api, "w", json!({ "url": api.url })).await["type"], "urn:brigade:problem:webhook-target");
+        assert!(put_webhook(api, "w", body.clone()).await["secret"].is_string());
+        assert_eq!(put_webhook(api, "w", body).await["secret"], Value::Null);
+        assert_eq!(column(&api.get("/v1/webhooks").await, "secret"), [Value::Null]);
+        assert_eq!(column(&api.get("/v1/audit").await, "detail")[0], "https://192.0.43.8, all orders");
+        assert_eq!(api.post("/v1/webhooks/w/redelivery", &json!({ "number": 99 })).await.0, 404);
+        assert_eq!(api.post("/v1/webhooks/w/redelivery", &json!({})).await.0, 200);
+    }
+}

@@ -1,0 +1,61 @@
+//! Sends the kitchen's webhooks while this replica leads. The queue is replicated, so the next leader continues with it.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use tokio_util::sync::CancellationToken;
+
+use brigade_kitchen::Command;
+use brigade_kitchen::webhooks::{SendResult, Webhook, WebhookChange};
+use brigade_replica::RaftNode;
+use brigade_webhook::{IN_FLIGHT_MAX, Job, Queue, Sender, dispatch};
+
+/// Runs until `stop` is cancelled.
+pub async fn run(node: RaftNode, sender: Sender, stop: CancellationToken) {
+    stop.run_until_cancelled(dispatch(ReplicatedQueue(node), Arc::new(sender))).await;
+}
+
+#[derive(Clone)]
+struct ReplicatedQueue(RaftNode);
+
+impl ReplicatedQueue {
+    fn may_send(&self) -> bool {
+        self.0.is_leading() && self.0.sideline().is_none()
+    }
+
+    /// Locks the kitchen for only one webhook at a time, because entries can't be applied in the meantime.
+    fn list_jobs(&self, webhook: &Webhook) -> Vec<Job> {
+        let now = self.0.now();
+        self.0.with_kitchen(|kitchen| {
+            let due = kitchen.list_due_deliveries(&webhook.id, now).take(IN_FLIGHT_MAX);
+            due.map(|delivery| Job { webhook: webhook.clone(), delivery: delivery.clone() }).collect()
+        })
+    }
+}
+
+impl Queue for ReplicatedQueue {
+    type Error = anyhow::Error;
+
+    async fn list_due(&self) -> Result<Vec<Job>> {
+        let webhooks: Vec<Webhook> = self.0.with_kitchen(|k| k.webhooks().map(|row| row.webhook.clone()).collect());
+        Ok(webhooks.iter().filter(|_| self.may_send()).flat_map(|webhook| self.list_jobs(webhook)).collect())
+    }
+
+    /// The read barrier keeps an isolated former leader from repeating old messages.
+    async fn claim_job(&self, Job { webhook, delivery }: &Job) -> Result<bool> {
+        self.0.read_barrier().await?;
+        let is_current = self.0.with_kitchen(|kitchen| {
+            kitchen.find_webhook(&webhook.id).is_ok_and(|row| row.webhook == *webhook)
+                && kitchen.find_delivery(&webhook.id, delivery.number) == Some(delivery)
+        });
+        Ok(is_current && self.may_send())
+    }
+
+    async fn record_result(&self, Job { webhook, delivery }: &Job, result: SendResult) -> Result<()> {
+        let (id, number, attempts) = (webhook.id.clone(), delivery.number, delivery.attempts);
+        self.0
+            .propose(Command::ChangeWebhook(WebhookChange::RecordAttempt { id, number, attempts, result }), None)
+            .await?;
+        Ok(())
+    }
+}

@@ -1,0 +1,90 @@
+//! Sends the deliveries that are due. A result is recorded only after the attempt, so a crash can repeat a message, but never loses one.
+
+use std::collections::BTreeSet;
+use std::fmt::Display;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+use tracing::{debug, warn};
+
+use brigade_types::webhook::{Delivery, FAILURES_MAX, SendResult, Webhook};
+
+use crate::Sender;
+
+/// Maximum number of concurrent requests for each webhook. A slow receiver therefore does not delay the others.
+pub const IN_FLIGHT_MAX: usize = 16;
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// Pause after a storage error, so that the receiver is not flooded with copies.
+const ERROR_PAUSE: Duration = Duration::from_secs(1);
+
+/// A delivery and its receiver.
+#[derive(Clone, Debug)]
+pub struct Job {
+    pub webhook: Webhook,
+    pub delivery: Delivery,
+}
+
+/// The durable store of deliveries.
+pub trait Queue: Clone + Send + Sync + 'static {
+    type Error: Display + Send;
+
+    /// Returns up to `IN_FLIGHT_MAX` due deliveries for each webhook. Each must be the oldest pending delivery of its order.
+    fn list_due(&self) -> impl Future<Output = Result<Vec<Job>, Self::Error>> + Send;
+
+    /// Returns true if the job is still current, and this process may send it.
+    fn claim_job(&self, job: &Job) -> impl Future<Output = Result<bool, Self::Error>> + Send;
+
+    fn record_result(&self, job: &Job, result: SendResult) -> impl Future<Output = Result<(), Self::Error>> + Send;
+}
+
+/// Sends deliveries until the future is dropped.
+pub async fn dispatch(queue: impl Queue, sender: Arc<Sender>) {
+    let (mut tasks, mut in_flight) = (JoinSet::new(), BTreeSet::<(String, String)>::new());
+    loop {
+        let due = queue.list_due().await.inspect_err(|error| debug!("Failed to read the webhook queue: {error}"));
+        for job in due.unwrap_or_default() {
+            let key = (job.webhook.id.clone(), job.delivery.notice.order.clone());
+            let has_room = in_flight.iter().filter(|(id, _)| *id == key.0).count() < IN_FLIGHT_MAX;
+            if has_room && in_flight.insert(key) {
+                tasks.spawn(run_job(queue.clone(), sender.clone(), job));
+            }
+        }
+        let first = tokio::select! {
+            Some(ended) = tasks.join_next() => Some(ended),
+            () = sleep(POLL_INTERVAL) => None,
+        };
+        for job in first.into_iter().chain(std::iter::from_fn(|| tasks.try_join_next())).flatten() {
+            in_flight.remove(&(job.webhook.id, job.delivery.notice.order));
+        }
+    }
+}
+
+async fn run_job(queue: impl Queue, sender: Arc<Sender>, job: Job) -> Job {
+    if let Err(error) = try_job(&queue, &sender, &job).await {
+        debug!("Failed to update delivery {} of webhook {}, will retry: {error}", job.delivery.number, job.webhook.id);
+        sleep(ERROR_PAUSE).await;
+    }
+    job
+}
+
+async fn try_job<Q: Queue>(queue: &Q, sender: &Sender, job: &Job) -> Result<(), Q::Error> {
+    if !queue.claim_job(job).await? {
+        return Ok(());
+    }
+    let result = sender.send_message(job).await;
+    if !result.is_delivered {
+        log_failure(job, &result.text);
+    }
+    queue.record_result(job, result).await
+}
+
+/// Logs only the first and the last failure of a delivery.
+fn log_failure(Job { webhook, delivery }: &Job, cause: &str) {
+    match delivery.failures + 1 {
+        1 => warn!("Delivery {} of webhook {} failed, will retry: {cause}", delivery.number, webhook.id),
+        FAILURES_MAX => warn!("Delivery {} of webhook {} was abandoned: {cause}", delivery.number, webhook.id),
+        _ => {}
+    }
+}

@@ -1,0 +1,74 @@
+//! Sends one message. It follows no redirects and uses no proxy, because both would bypass the address check. It never reads the
+//! response's body.
+
+use std::error::Error;
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use reqwest::{Client, StatusCode, redirect};
+
+use brigade_net::clock::wall_ms;
+use brigade_net::tls::{self, Dialer};
+use brigade_types::text::escape_controls;
+use brigade_types::webhook::SendResult;
+
+use crate::message::{WebhookMessage, identify_message, sign_message};
+use crate::{Job, Options};
+
+/// Time limit for one attempt, including the connection.
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// Results are stored, and a receiver's certificate can influence their text.
+const RESULT_CHARS_MAX: usize = 200;
+
+pub struct Sender {
+    options: Options,
+    dialer: Option<Dialer>,
+    /// Built on first use, so that a site without webhooks does not load the system's trust store.
+    client: OnceLock<Client>,
+}
+
+impl Sender {
+    /// Fails if the file in `options.ca` is unusable.
+    pub fn new(options: Options) -> Result<Self, tls::Error> {
+        let dialer = options.ca.as_deref().map(Dialer::trusting).transpose()?;
+        Ok(Self { options, dialer, client: OnceLock::new() })
+    }
+
+    pub async fn send_message(&self, job: &Job) -> SendResult {
+        let (is_delivered, text) = match self.post_message(job).await {
+            Ok(status) if status.is_redirection() => (false, format!("{status}: register the final URL instead")),
+            Ok(status) => (status.is_success(), status.to_string()),
+            Err(error) => (false, describe_cause(&*error)),
+        };
+        SendResult { wall: wall_ms(), is_delivered, text }
+    }
+
+    async fn post_message(&self, Job { webhook, delivery }: &Job) -> Result<StatusCode, Box<dyn Error + Send + Sync>> {
+        // The client does not pass a literal address to its resolver, and the configuration may have changed since the registration.
+        let url = self.options.parse_target(&webhook.url)?;
+        let (id, timestamp_s) = (identify_message(delivery), wall_ms() / 1_000);
+        let body = serde_json::to_string(&WebhookMessage::of(delivery))?;
+        let request = self
+            .client
+            .get_or_init(|| self.build_client())
+            .post(url)
+            .header("content-type", "application/json")
+            .header("webhook-signature", sign_message(&webhook.secret, &id, timestamp_s, &body))
+            .header("webhook-id", id)
+            .header("webhook-timestamp", timestamp_s);
+        Ok(request.body(body).send().await.map_err(reqwest::Error::without_url)?.status())
+    }
+
+    fn build_client(&self) -> Client {
+        let builder = self.dialer.clone().unwrap_or_else(Dialer::public).http().user_agent("brigade");
+        let builder = builder.no_proxy().redirect(redirect::Policy::none()).dns_resolver(self.options.clone());
+        builder.connect_timeout(TIMEOUT).timeout(TIMEOUT).build().expect("a client with fixed options can be built")
+    }
+}
+
+/// Returns the innermost cause, such as "Connection refused".
+fn describe_cause(error: &dyn Error) -> String {
+    error
+        .source()
+        .map_or_else(|| escape_controls(&error.to_string()).chars().take(RESULT_CHARS_MAX).collect(), describe_cause)
+}

@@ -1,0 +1,113 @@
+//! `brigade ctl webhooks`: manages the webhooks of a kitchen or of the main backend, which has the same routes.
+
+use clap::{Args, Subcommand};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::orders::escape;
+use super::table::table;
+use super::{Failure, Out, Session, items, span, text};
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum Webhooks {
+    /// List webhooks with their numbers of pending and failed messages.
+    List,
+    /// Add or change a webhook; requires a root token.
+    Put {
+        /// Webhook ID of your choice.
+        id: String,
+        /// URL that receives the messages.
+        url: String,
+        /// Report only orders placed with a token of this name.
+        #[arg(long, value_name = "NAME")]
+        shop: Option<String>,
+        /// Replace the secret, and print the new one.
+        #[arg(long)]
+        rotate_secret: bool,
+    },
+    /// Remove a webhook, including its pending messages.
+    Remove {
+        /// Webhook ID.
+        id: String,
+    },
+    /// Show the delivery log, newest first.
+    Deliveries(Deliveries),
+    /// Send messages again.
+    Redeliver {
+        /// Webhook ID.
+        id: String,
+        /// Number of the delivery. [default: all pending and failed ones]
+        number: Option<u64>,
+    },
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct Deliveries {
+    /// Webhook ID.
+    id: String,
+    /// Show only deliveries in this state.
+    #[arg(long, value_parser = ["pending", "delivered", "failed"])]
+    state: Option<String>,
+    /// Show only deliveries for this order.
+    #[arg(long, value_name = "ID")]
+    order: Option<String>,
+    /// Show only deliveries with a lower number.
+    #[arg(long, value_name = "NUMBER")]
+    before: Option<u64>,
+}
+
+pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Result<(), Failure> {
+    let (client, path) = (&session.client, |id: &str| format!("/v1/webhooks/{}", escape(id)));
+    match action {
+        Webhooks::List => session.print(out, &client.get("/v1/webhooks").await?, |a| format_webhooks(items(a))),
+        Webhooks::Put { id, url, shop, rotate_secret } => {
+            let body = json!({ "url": url, "shop": shop, "rotate_secret": rotate_secret });
+            session.print(out, &client.send(Method::PUT, &path(&id), body).await?, format_stored)
+        }
+        Webhooks::Remove { id } => {
+            let answer = client.send(Method::DELETE, &path(&id), json!({})).await?;
+            session.print(out, &answer, |_| format!("Removed webhook {id}\n"))
+        }
+        Webhooks::Deliveries(Deliveries { id, state, order, before }) => {
+            let filters = [("state", state), ("order", order), ("before", before.map(|n| n.to_string()))];
+            let query: Vec<_> =
+                filters.into_iter().filter_map(|(name, v)| Some(format!("{name}={}", escape(&v?)))).collect();
+            let answer = client.get(&format!("{}/deliveries?{}", path(&id), query.join("&"))).await?;
+            session.print(out, &answer, format_deliveries)
+        }
+        Webhooks::Redeliver { id, number } => {
+            let answer =
+                client.send(Method::POST, &format!("{}/redelivery", path(&id)), json!({ "number": number })).await?;
+            session.print(out, &answer, |_| format!("Queued. See `brigade ctl webhooks deliveries {id}`\n"))
+        }
+    }
+}
+
+fn format_webhooks(webhooks: &[Value]) -> String {
+    let row = |w| ["/id", "/url", "/shop", "/pending", "/delivered", "/failed"].map(|field| text(w, field));
+    table(["WEBHOOK", "URL", "SHOP", "PENDING", "DELIVERED", "FAILED"], webhooks.iter().map(row))
+}
+
+fn format_stored(webhook: &Value) -> String {
+    let table = format_webhooks(std::slice::from_ref(webhook));
+    match webhook["secret"].as_str() {
+        Some(secret) => format!("{table}secret  {secret}\nStore it now: it can't be shown again.\n"),
+        None => format!("{table}The secret is unchanged. If it is lost, use --rotate-secret.\n"),
+    }
+}
+
+fn format_deliveries(answer: &Value) -> String {
+    let row = |d| {
+        let (order, status) = (text(d, "/message/data/id"), text(d, "/message/data/status"));
+        [
+            text(d, "/number"),
+            order,
+            status,
+            text(d, "/state"),
+            text(d, "/attempts"),
+            span(d, "/due_in_ms"),
+            text(d, "/result"),
+        ]
+    };
+    table(["NUMBER", "ORDER", "STATUS", "STATE", "ATTEMPTS", "DUE IN", "LAST RESULT"], items(answer).iter().map(row))
+}
