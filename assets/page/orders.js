@@ -3,6 +3,7 @@
 import { may } from "./access.js";
 import { addPizza, cancelOrder, changePizza, decide, handOut, remake, undoHandOut } from "./actions.js";
 import { h } from "./dom.js";
+import { labelButton } from "./labels.js";
 import { link } from "./link.js";
 import { aboutArticle } from "./menu.js";
 import { canUndo, left, since, store } from "./store.js";
@@ -53,7 +54,7 @@ export function ready() {
   return [h("ul.handouts", {}, store.handout.map(o => h("li", { key: o.id },
     h("button.handout", { disabled: !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o), "aria-label": `hand out order ${nameOrder(o)}` }, h("b", {}, nameOrder(o)), o.reference && h("small.soft.wish", {}, o.reference), h("span", {}, amount(o.items.length, "pizza")),
       listWishes(o).map(line => h("small.wish", {}, line)),
-      h("small.soft", {}, `ready ${clock(Math.max(0, Date.now() + link.skew - Date.parse(o.ended_at)))} ago`)))))];
+      h("small.soft", {}, `ready ${clock(Math.max(0, Date.now() + link.skew - Date.parse(o.ended_at)))} ago`)), labelButton(o))))];
 }
 
 /** Returns the next orders for later. */

@@ -13,6 +13,7 @@ mod events;
 mod fuzz;
 mod holds;
 mod kitchen;
+mod labels;
 mod menu;
 mod order_changes;
 mod orders;

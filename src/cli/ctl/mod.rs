@@ -23,6 +23,7 @@ mod holds;
 mod incidents;
 mod ingredients;
 mod item;
+mod label;
 mod menu;
 mod order_changes;
 mod orders;
@@ -100,6 +101,8 @@ pub enum Action {
     Orders(orders::Orders),
     /// Estimate when an order would be ready, without placing it.
     Quote(explain::Quote),
+    /// Download the label for a pizza's box.
+    Label(label::Label),
     /// Explain what a device is doing, or why a pizza is waiting.
     Explain(explain::Explain),
     /// Manage devices and their broker access.
@@ -185,6 +188,7 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Resume { zone, owners } => holds::resume(&session, zone, &owners, out).await,
         Action::Orders(orders) => orders::run(&session, orders, out).await,
         Action::Quote(quote) => explain::quote(&session, quote, out).await,
+        Action::Label(label) => label::run(&session, label, out).await,
         Action::Explain(explain) => explain::run(&session, explain, out).await,
         Action::Devices(devices) => devices::run(&session, devices, out).await,
         Action::Menu(action) => menu::run(&session, action, out).await,

@@ -27,6 +27,7 @@ mod history;
 mod incidents;
 mod ingredients;
 mod kitchen;
+mod labels;
 mod list;
 mod logs;
 mod menu;
@@ -201,6 +202,7 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(order_changes::replace_items))
         .routes(routes!(order_changes::cancel_pizza))
         .routes(routes!(pizzas::show))
+        .routes(routes!(labels::show))
         .routes(routes!(pizzas::remake))
         .routes(routes!(quotes::explain_pizza))
         .routes(routes!(quotes::quote))

@@ -35,7 +35,7 @@ const fn script(path: &'static str, text: &'static str) -> File {
 
 const INDEX: File = File { path: "/", kind: HTML, text: include_str!("../../../../assets/kitchen.html") };
 
-const FILES: [File; 17] = [
+const FILES: [File; 18] = [
     File { path: "/brigade.css", kind: CSS, text: include_str!("../../../../assets/brigade.css") },
     File { path: "/kitchen.css", kind: CSS, text: include_str!("../../../../assets/kitchen.css") },
     script("/page/main.js", include_str!("../../../../assets/page/main.js")),
@@ -46,6 +46,7 @@ const FILES: [File; 17] = [
     script("/page/store.js", include_str!("../../../../assets/page/store.js")),
     script("/page/actions.js", include_str!("../../../../assets/page/actions.js")),
     script("/page/line.js", include_str!("../../../../assets/page/line.js")),
+    script("/page/labels.js", include_str!("../../../../assets/page/labels.js")),
     script("/page/orders.js", include_str!("../../../../assets/page/orders.js")),
     script("/page/cluster.js", include_str!("../../../../assets/page/cluster.js")),
     script("/page/chart.js", include_str!("../../../../assets/page/chart.js")),

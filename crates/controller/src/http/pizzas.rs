@@ -125,7 +125,7 @@ pub(super) async fn find_order_id(api: &Api, caller: &Caller, id: PizzaId) -> Re
 }
 
 /// Returns the pizza's order if the order is closed.
-fn find_closed_order(api: &Api, id: PizzaId) -> Result<Option<ArchivedOrder>, Problem> {
+pub(super) fn find_closed_order(api: &Api, id: PizzaId) -> Result<Option<ArchivedOrder>, Problem> {
     let order = api.node().archive_get(&archive_number_key(id.order)).map_err(Problem::storage)?;
     let order = order.and_then(|order| String::from_utf8(order).ok()).and_then(|order| OrderId::try_from(order).ok());
     Ok(order.map(|o| api.archived(&o)).transpose()?.flatten())
@@ -143,7 +143,7 @@ fn find_discarded(id: PizzaId, order: &Order, now: Millis) -> Option<PizzaView> 
     order.discarded.iter().find(|d| d.pizza == id).map(|d| PizzaView::discarded(d, order, now))
 }
 
-fn unknown(id: PizzaId) -> Problem {
+pub(super) fn unknown(id: PizzaId) -> Problem {
     Problem::new(Kind::UnknownPizza, format!("there is no pizza {id}: see the order for the IDs of its pizzas"))
         .with("pizza", id.to_string())
 }

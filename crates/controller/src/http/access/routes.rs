@@ -65,7 +65,7 @@ pub const OPEN: [Rule; 3] =
     [("GET", "/livez", Who::Anyone), ("GET", "/readyz", Who::Anyone), ("GET", "/openapi.json", Who::Anyone)];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 72] = [
+pub const RULES: [Rule; 73] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -81,6 +81,7 @@ pub const RULES: [Rule; 72] = [
     ("POST", "/v1/pizzas/{id}/cancellation", PLACE_ORDERS),
     ("POST", "/v1/quotes", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}", READ_ORDERS),
+    ("GET", "/v1/pizzas/{id}/label", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}/explanation", READ_ORDERS),
     ("POST", "/v1/pizzas/{id}/remake", OPERATE),
     ("GET", "/v1/devices", READ_KITCHEN),

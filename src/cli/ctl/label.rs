@@ -1,0 +1,33 @@
+//! `brigade ctl label`: writes a pizza's label to a file or to standard output.
+
+use std::io::{self, IsTerminal};
+use std::path::PathBuf;
+
+use clap::Args;
+
+use super::orders::escape;
+use super::{Failure, Out, Session};
+
+#[derive(Clone, Debug, Args)]
+pub struct Label {
+    /// Pizza ID, as shown by `orders show`, such as 17.2.0.
+    pizza: String,
+    /// File format; zpl is for Zebra printers with 203 dpi.
+    #[arg(long, default_value = "png", value_parser = ["png", "zpl"])]
+    format: String,
+    /// File to write. [default: standard output, or PIZZA.FORMAT on a terminal]
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+pub(super) async fn run(session: &Session, label: Label, out: Out<'_>) -> Result<(), Failure> {
+    let (pizza, format) = (escape(&label.pizza), label.format);
+    let file = session.client.download(&format!("/v1/pizzas/{pizza}/label?format={format}"), || Ok(Vec::new())).await?;
+    let Some(path) = label.out.or_else(|| io::stdout().is_terminal().then(|| format!("{pizza}.{format}").into()))
+    else {
+        return Ok(out.write_all(&file)?);
+    };
+    std::fs::write(&path, file)?;
+    session
+        .print(out, &serde_json::json!({ "file": path.to_string_lossy() }), |_| format!("Wrote {}\n", path.display()))
+}

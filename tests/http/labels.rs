@@ -1,0 +1,84 @@
+//! Tests box labels. After `UPDATE_GOLDEN=1`, look at tests/golden/label.png and scan its QR code.
+
+use brigade_label::Label;
+use reqwest::StatusCode;
+use serde_json::{Value, json};
+
+use crate::ctl::ctl;
+use crate::site::Site;
+use crate::support::Kitchen;
+
+fn build_example() -> Label {
+    Label {
+        number: "A17".into(),
+        guest_name: "Zoë Nguyễn 李明 محمد".into(),
+        position: "1 of 2".into(),
+        dish: "Margherita".into(),
+        extras: "large, 2 x olives (left half)".into(),
+        notes: vec!["без лука".into(), "^XZ~JR^XA ring twice".into()],
+        allergens: vec!["gluten".into(), "milk".into()],
+        code: "o1/17.0.0".into(),
+    }
+}
+
+/// Returns the dots as hexadecimal digits, in which a set bit is black.
+fn decode_png(file: &[u8]) -> String {
+    let mut reader = png::Decoder::new(std::io::Cursor::new(file)).read_info().unwrap();
+    let mut dots = vec![0; reader.output_buffer_size().unwrap()];
+    reader.next_frame(&mut dots).unwrap();
+    dots.iter().map(|byte| format!("{:02X}", !byte)).collect()
+}
+
+#[test]
+fn png_and_zpl_contain_only_the_golden_picture() {
+    let (bitmap, path) = (build_example().draw(), concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/label.png"));
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        std::fs::write(path, bitmap.encode_png()).unwrap();
+    }
+    let dots = decode_png(&std::fs::read(path).unwrap());
+    assert!(decode_png(&bitmap.encode_png()) == dots);
+    assert!(bitmap.encode_zpl() == format!("^XA^PW800^LL600\n^FO0,0^GFA,60000,60000,100,{dots}^FS\n^XZ\n"));
+}
+
+#[test]
+fn end_of_long_note_is_drawn_in_any_script() {
+    let sample: String = ('\0'..=char::MAX).step_by(997).chain('\u{590}'..'\u{700}').collect();
+    for text in ["word ".repeat(99), "x".repeat(3_000), "لا الله ﷲ لاَ".repeat(20), sample] {
+        let draw = |end| Label { notes: vec![format!("{text}{end}")], ..build_example() }.draw().encode_png();
+        assert!(draw('李') != draw('王'), "{text}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn label_shows_fields_of_order_and_recipe() {
+    let (kitchen, example, file) =
+        (Kitchen::without_menu(1).await, build_example(), tempfile::NamedTempFile::new().unwrap());
+    let mut recipe = crate::audit::body("PUT", "/v1/recipes/{id}", &Value::Null);
+    (recipe["title"], recipe["allergens"]) = (json!(example.dish), json!(["gluten"]));
+    (recipe["sizes"], recipe["options"]) = (
+        json!({ "large": { "title": "Large", "uses_pct": 150 } }),
+        json!({ "olives": { "title": "Olives", "allergens": ["milk"], "quantity_max": 2 } }),
+    );
+    kitchen.put("/v1/recipes/m", recipe).await.expect(StatusCode::CREATED);
+    let options = json!([{ "id": "olives", "quantity": 2, "part": "left" }]);
+    let items = json!([{ "recipe": "m", "size": "large", "options": options, "note": example.notes[0] }, "m"]);
+    let order =
+        json!({ "items": items, "note": example.notes[1], "display_number": "A17", "guest_name": example.guest_name });
+    let order = kitchen.put("/v1/orders/o1", order).await.expect(StatusCode::CREATED);
+    let pizza = order["pizzas"][0]["id"].as_str().unwrap();
+    let expected = Label { code: format!("o1/{pizza}"), ..example }.draw();
+    assert!(kitchen.get(&format!("/v1/pizzas/{pizza}/label?format=zpl")).await.text == expected.encode_zpl());
+    ctl(&kitchen.url(1, ""), &["label", pizza, "--out", file.path().to_str().unwrap()]).await.unwrap();
+    assert!(std::fs::read(file.path()).unwrap() == expected.encode_png());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn label_of_another_shop_is_unknown() {
+    let site = Site::open().await;
+    let (owner, other) = (site.add_user("owner", "shop").await, site.add_user("other", "shop").await);
+    let order = owner.ask("PUT", "/v1/orders/o1", json!({ "items": ["margherita"] })).await.expect(StatusCode::CREATED);
+    let path = format!("/v1/pizzas/{}/label", order["pizzas"][0]["id"].as_str().unwrap());
+    assert_eq!(owner.ask("GET", &path, Value::Null).await.header("content-type"), "image/png");
+    other.ask("GET", &path, Value::Null).await.problem(404, "unknown-pizza");
+    owner.ask("GET", &format!("{path}?format=gif"), Value::Null).await.problem(400, "bad-query");
+}
