@@ -31,6 +31,8 @@ RULES = {
     "quote_order": "ready_at must be in the next 30 days, and excludes promise_ms",
     "register_kitchen": "urls are required in poll mode",
     "put_webhook": "a kitchen has at most 16 webhooks",
+    "import_order": "the body must have the platform's format",
+    "export_order": "the order must have been imported",
     "exchange": "the numbers of the outcomes start at `first` and have no gaps",
     "heed_backend": "as_of must not be in the future, and v must be 1",
     "put_settings": "the names of zones and shelves must not be empty",

@@ -21,6 +21,7 @@ mod directory;
 mod exchange;
 pub mod explain;
 mod identity;
+pub mod import;
 mod input;
 mod keeper;
 mod later;

@@ -3,6 +3,7 @@
 //!
 //! See docs/orders/backend.md for all keys.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -11,6 +12,8 @@ use serde::{Deserialize, Serialize};
 use brigade_protocol::Millis;
 use brigade_web::access::{FAILURES_PER_MIN, REQUESTS_PER_S, token};
 use brigade_web::telemetry;
+
+use crate::import::{Mapping, Platform};
 
 /// Configuration of the backend. Durations are in milliseconds unless the name says otherwise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +58,9 @@ pub struct Options {
     /// Addresses that webhooks may reach, and the CAs of their receivers.
     #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
     pub webhooks: brigade_webhook::Options,
+    /// Maps the products of other platforms to the menu.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub imports: BTreeMap<Platform, Mapping>,
     /// Options for the backend's own log.
     pub log: telemetry::Options,
 }
@@ -92,6 +98,7 @@ impl Default for Options {
             logs_keep_hours: 168,
             connections: 16,
             webhooks: Default::default(),
+            imports: BTreeMap::new(),
             log: telemetry::Options::default(),
         }
     }
@@ -116,6 +123,10 @@ impl Options {
         let out = ranges.into_iter().filter(|(_, value, min, max)| !(min..=max).contains(&value));
         let mut faults: Vec<String> =
             out.map(|(key, value, min, max)| format!("{key} is {value}: use {min} to {max}")).collect();
+        let zones = self.imports.values().filter_map(|mapping| mapping.time_zone.as_ref());
+        for zone in zones.filter(|zone| jiff::tz::TimeZone::get(zone).is_err()) {
+            faults.push(format!("imports: time_zone is {zone:?}: use a name such as Europe/Rome"));
+        }
         if self.tls_cert.is_some() != self.tls_key.is_some() {
             faults.push("only one of tls_cert and tls_key is set: set both, or neither".to_owned());
         }

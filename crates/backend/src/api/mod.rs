@@ -12,6 +12,7 @@ mod extract;
 mod follow;
 mod guard;
 mod health;
+mod imports;
 mod items;
 mod kitchens;
 mod list;
@@ -88,6 +89,8 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(orders::decide))
         .routes(routes!(follow::events))
         .routes(routes!(orders::quote))
+        .routes(routes!(imports::import))
+        .routes(routes!(imports::export))
         .routes(routes!(kitchens::menu))
         .routes(routes!(kitchens::list))
         .routes(routes!(kitchens::put, kitchens::show, kitchens::retire))

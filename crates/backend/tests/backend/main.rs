@@ -4,6 +4,7 @@ mod audit;
 mod cancelling;
 mod contract;
 mod exchanging;
+mod imports;
 mod isolation;
 #[path = "../../../../tests/support/fake_kitchen.rs"]
 mod kitchen;

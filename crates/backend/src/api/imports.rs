@@ -1,0 +1,144 @@
+//! Endpoints that accept orders in the formats of other platforms, and return status updates for them. `crate::import` translates.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json as JsonBody};
+use serde::Deserialize;
+use serde_json::Value;
+use utoipa::IntoParams;
+
+use brigade_net::clock::wall_ms;
+use brigade_protocol as protocol;
+
+use crate::import::{Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status, import_order};
+use crate::new_order::NewOrder;
+use crate::store::{AuditEntry, OrderRow};
+use crate::{Backend, CancelError};
+
+use super::extract::{Client, Id, Json, Query};
+use super::orders::find;
+use super::problems::{Kind, Problem};
+use super::views::OrderView;
+
+/// Platforms often hold a pre-order back until shortly before its time. Within this distance from that time, it is made at once.
+const IMMINENT_MS: u64 = 30 * 60_000;
+/// Minimum promise for such an order, so that it is not refused for being late.
+const PROMISE_MS_MIN: u64 = 10 * 60_000;
+
+/// `POST /v1/imports/{id}`: places or cancels an order that is in a platform's format.
+///
+/// The body is Deliverect's order notification, the response of Square's RetrieveOrder, or that of TastyIgniter's `GET /api/orders/{id}`.
+/// The order's ID is derived from the platform's ID and the token's name, so a repeated request is harmless. Changed content is refused:
+/// use `PUT /v1/orders/{id}/items`.
+#[utoipa::path(
+    post,
+    path = "/v1/imports/{id}",
+    operation_id = "import_order",
+    tag = "orders",
+    params(("id" = inline(Platform), Path, description = "Name of the platform.")),
+    request_body = Object,
+    responses(
+        (status = 201, body = OrderView, description = "The order was placed."),
+        (status = 200, body = OrderView, description = "The order already exists, or its cancellation was requested."),
+        (status = 204, description = "There is nothing to make: a draft, a finished order, only ignored products, or an early cancellation."),
+    ),
+    extensions(("x-problems" = json!([
+        Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::OrderEnded,
+        Kind::CapacityExceeded, Kind::NoKitchen, Kind::PointOfNoReturn,
+    ]))),
+)]
+pub async fn import(
+    State(backend): State<Backend>,
+    Client(client): Client,
+    Extension(entry): Extension<AuditEntry>,
+    Id(platform): Id<Platform>,
+    Json(payload): Json<Value>,
+) -> Result<Response, Problem> {
+    let Import { key, intent } =
+        import_order(platform, &payload, backend.options().imports.get(&platform).unwrap_or(&Mapping::default()))?;
+    let owner = client.holder.owner();
+    let id = derive_id(&key, &owner);
+    let entry = AuditEntry { object: format!("orders/{id}"), ..entry };
+    match intent {
+        Intent::Place(body) => place(&backend, id, *body, &owner, entry.with_detail(key)).await,
+        Intent::Ignore => Ok(StatusCode::NO_CONTENT.into_response()),
+        Intent::Cancel => match backend.cancel_for(&client.holder, &id, entry.with_detail("cancellation")).await {
+            Err(CancelError::Unknown(_)) => Ok(StatusCode::NO_CONTENT.into_response()),
+            cancelled => Ok(show_order(StatusCode::OK, &cancelled?)),
+        },
+    }
+}
+
+async fn place(
+    backend: &Backend,
+    id: protocol::Id,
+    mut body: NewOrder,
+    owner: &str,
+    entry: AuditEntry,
+) -> Result<Response, Problem> {
+    let (known, now) = (backend.store().order(&id).await?, wall_ms());
+    if body.items.is_empty() && known.is_none() {
+        return Ok(StatusCode::NO_CONTENT.into_response());
+    }
+    // A repeated request must be translated like the first one.
+    let is_imminent = |wall: u64| match &known {
+        Some(row) => row.body.ready_at.is_none() && wall <= now + IMMINENT_MS,
+        None => wall.abs_diff(now) <= IMMINENT_MS,
+    };
+    if let Some(time) = body.ready_at.take_if(|time| is_imminent(time.0)) {
+        body.promise_ms = time.0.saturating_sub(now).max(PROMISE_MS_MIN);
+    }
+    if let Some(fault) = body.fault() {
+        return Err(Problem::new(Kind::Invalid, fault));
+    }
+    let (row, is_new) = backend.place(id, body, owner, entry).await?;
+    Ok(show_order(if is_new { StatusCode::CREATED } else { StatusCode::OK }, &row))
+}
+
+/// The owner is part of the ID, because each installation of a shop counts its orders from 1.
+fn derive_id(key: &str, owner: &str) -> protocol::Id {
+    let (platform, digest) =
+        (key.split('/').next().unwrap_or_default(), brigade_net::secret::digest(&format!("{key} {owner}")));
+    format!("{platform}-{digest:.24}").parse().expect("the name and the digits form a valid ID")
+}
+
+fn show_order(status: StatusCode, row: &OrderRow) -> Response {
+    (status, JsonBody(OrderView::of(row, wall_ms()))).into_response()
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ExportQuery {
+    /// The order's current version at Square. The other platforms need none.
+    version: Option<u64>,
+}
+
+/// `GET /v1/orders/{id}/export`: returns the request that reports an imported order's status to its platform.
+#[utoipa::path(
+    get,
+    path = "/v1/orders/{id}/export",
+    operation_id = "export_order",
+    tag = "orders",
+    params(("id" = protocol::Id, Path, description = "Order ID."), ExportQuery),
+    responses((status = 200, body = StatusUpdate)),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Invalid]))),
+)]
+pub async fn export(
+    State(backend): State<Backend>,
+    Client(client): Client,
+    Id(id): Id<protocol::Id>,
+    Query(query): Query<ExportQuery>,
+) -> Result<JsonBody<StatusUpdate>, Problem> {
+    let row = find(&backend, &client, &id).await?;
+    // In other states, the reason says why a kitchen returned the order.
+    let reason = if row.standing.state.classic() == "failed" { row.reason.as_str() } else { "" };
+    Ok(JsonBody(export_status(&row.body.reference, row.standing.state, reason, query.version)?))
+}
+
+impl From<ImportError> for Problem {
+    fn from(error: ImportError) -> Self {
+        Self::new(Kind::Invalid, error)
+    }
+}

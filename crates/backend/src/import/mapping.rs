@@ -1,0 +1,118 @@
+//! Maps a platform's products and modifiers to recipes, sizes and options. Nothing is dropped unless the site lists it in `ignore`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Number, Value, json};
+
+use brigade_types::ids::{OptionId, RecipeId, is_id};
+use brigade_types::item::{Choice, Part};
+use brigade_types::text::is_control;
+
+use super::{ImportError, Intent, refuse};
+use crate::new_order::ITEMS_MAX;
+
+/// The table `imports.PLATFORM` in the configuration. Its keys are PLUs for Deliverect, and names for the other platforms. A key that is
+/// not listed becomes an ID in lower case, with hyphens for spaces.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Mapping {
+    pub recipes: BTreeMap<String, RecipeId>,
+    pub sizes: BTreeMap<String, OptionId>,
+    pub options: BTreeMap<String, Choice>,
+    /// Products and modifiers that the kitchen does not make, such as drinks.
+    pub ignore: BTreeSet<String>,
+    /// Zone of times without an offset, such as `Europe/Rome`. Only TastyIgniter sends such times.
+    pub time_zone: Option<String>,
+}
+
+/// An order in the platform's terms.
+pub(super) struct ForeignOrder {
+    pub reference: String,
+    pub number: String,
+    pub guest_name: Option<String>,
+    pub note: Option<String>,
+    /// RFC 3339. None: as soon as possible.
+    pub ready_at: Option<String>,
+    pub lines: Vec<Line>,
+}
+
+pub(super) struct Line {
+    pub product: String,
+    pub count: usize,
+    pub size: Option<String>,
+    /// Keys and quantities, for one unit of the product.
+    pub modifiers: Vec<(String, f64)>,
+    pub note: Option<String>,
+}
+
+impl Mapping {
+    pub(super) fn translate_order(&self, order: ForeignOrder) -> Result<Intent, ImportError> {
+        let mut items = Vec::new();
+        for line in order.lines.into_iter().filter(|line| !self.ignore.contains(&line.product)) {
+            if line.count > ITEMS_MAX - items.len() {
+                return Err(refuse(format!("the order has more than {ITEMS_MAX} pizzas: split it")));
+            }
+            // The item is checked before it is copied, because its size has no limit yet.
+            let item: brigade_protocol::Item = serde_json::from_value(self.translate_line(&line)?)?;
+            item.check().map_err(refuse)?;
+            items.extend(std::iter::repeat_n(item, line.count));
+        }
+        // Names are shortened. A note may mention an allergy, so a note that is too long is refused instead.
+        let shorten = |text: Option<&str>, max| join_lines(text).chars().take(max).collect::<String>();
+        Ok(Intent::Place(serde_json::from_value(json!({
+            "items": items,
+            "note": join_lines(order.note.as_deref()),
+            "display_number": shorten(Some(&order.number), 16),
+            "guest_name": shorten(order.guest_name.as_deref(), 100),
+            "reference": order.reference,
+            "ready_at": order.ready_at,
+        }))?))
+    }
+
+    fn translate_line(&self, line: &Line) -> Result<Value, ImportError> {
+        let modifiers = line.modifiers.iter().filter(|(key, _)| !self.ignore.contains(key));
+        let (sizes, options): (Vec<_>, Vec<_>) = modifiers.partition(|(key, _)| self.sizes.contains_key(key));
+        let mut sizes =
+            line.size.iter().filter(|key| !self.ignore.contains(*key)).chain(sizes.iter().map(|(key, _)| key));
+        let (size, None) = (sizes.next(), sizes.next()) else {
+            return Err(refuse("an item has two sizes: send only one"));
+        };
+        Ok(json!({
+            "recipe": find_id(&line.product, self.recipes.get(&line.product))?,
+            "size": size.map(|key| find_id(key, self.sizes.get(key))).transpose()?,
+            "options": self.translate_options(&options)?,
+            "note": join_lines(line.note.as_deref()),
+        }))
+    }
+
+    /// A platform may list a modifier twice for a double portion.
+    fn translate_options(&self, modifiers: &[&(String, f64)]) -> Result<Value, ImportError> {
+        let mut sums = BTreeMap::<(String, Part), f64>::new();
+        for (key, quantity) in modifiers {
+            let choice = self.options.get(key);
+            let portions = choice.and_then(|choice| Number::from(choice.quantity).as_f64()).unwrap_or(1.0);
+            let option = (find_id(key, choice.map(|c| &c.id))?, choice.map_or(Part::Whole, |c| c.part));
+            *sums.entry(option).or_default() += quantity * portions;
+        }
+        Ok(sums
+            .into_iter()
+            .map(|((id, part), quantity)| json!({ "id": id, "part": part, "quantity": quantity }))
+            .collect())
+    }
+}
+
+fn find_id(key: &str, listed: Option<&impl ToString>) -> Result<String, ImportError> {
+    let id = listed.map_or_else(|| key.trim().to_lowercase().replace(' ', "-"), ToString::to_string);
+    let shown: String = key.chars().take(100).collect();
+    if is_id(&id) {
+        Ok(id)
+    } else {
+        Err(refuse(format!("{shown:?} is unknown: list it under `imports` in the configuration")))
+    }
+}
+
+/// Replaces line breaks and other control characters with spaces.
+fn join_lines(text: Option<&str>) -> String {
+    text.unwrap_or_default().replace(is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ")
+}

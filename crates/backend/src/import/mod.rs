@@ -1,0 +1,112 @@
+//! Translates the orders of other platforms into Brigade's, and an order's state back into their status updates.
+//!
+//! All functions are pure. `api::imports` calls them. tests/golden/imports contains examples, and names the source of each format.
+
+mod deliverect;
+mod mapping;
+mod square;
+mod tastyigniter;
+
+use std::str::FromStr;
+
+use serde::de::IntoDeserializer;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use crate::new_order::NewOrder;
+use crate::order::State;
+
+pub use mapping::Mapping;
+
+/// A platform whose orders can be imported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Platform {
+    Deliverect,
+    Square,
+    TastyIgniter,
+}
+
+/// The meaning of a platform's payload.
+#[derive(Debug)]
+pub struct Import {
+    /// The platform's name and its order ID, such as `square/CAISEN`. An order's `reference` begins with it.
+    pub key: String,
+    pub intent: Intent,
+}
+
+#[derive(Debug, PartialEq)]
+pub enum Intent {
+    /// The order has no items if all its products are ignored.
+    Place(Box<NewOrder>),
+    Cancel,
+    /// The order is a draft, or has already been made.
+    Ignore,
+}
+
+/// The request that reports an order's status to its platform.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct StatusUpdate {
+    /// HTTP method.
+    method: String,
+    /// Path in the platform's API.
+    path: String,
+    /// JSON body.
+    #[schema(value_type = Object)]
+    body: Value,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum ImportError {
+    #[error("the platform's order can't be translated: {0}")]
+    Format(#[from] serde_json::Error),
+    #[error("{0}")]
+    Invalid(String),
+}
+
+pub fn import_order(platform: Platform, payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
+    match platform {
+        Platform::Deliverect => deliverect::read_order(payload, mapping),
+        Platform::Square => square::read_order(payload, mapping),
+        Platform::TastyIgniter => tastyigniter::read_order(payload, mapping),
+    }
+}
+
+/// `reference` comes from `import_order`. `version` is the order's current version, which only Square needs.
+pub fn export_status(
+    reference: &str,
+    state: State,
+    reason: &str,
+    version: Option<u64>,
+) -> Result<StatusUpdate, ImportError> {
+    let parts: Option<Vec<&str>> = reference.split('/').map(|part| check_key(part).ok()).collect();
+    match parts.unwrap_or_default()[..] {
+        ["deliverect", id] => Ok(deliverect::write_status(id, state, reason)),
+        ["square", id, location, fulfillment] => square::write_status([id, location, fulfillment], state, version),
+        ["tastyigniter", id] => Ok(tastyigniter::write_status(id, state, reason)),
+        _ => Err(refuse("this order was not imported from a platform")),
+    }
+}
+
+impl FromStr for Platform {
+    type Err = serde::de::value::Error;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        Self::deserialize(text.into_deserializer())
+    }
+}
+
+/// Checks an ID from a platform, because it becomes part of a path.
+fn check_key(key: &str) -> Result<&str, ImportError> {
+    let is_plain = key.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b)) && !key.starts_with('.');
+    if is_plain && (1..=192).contains(&key.len()) {
+        Ok(key)
+    } else {
+        Err(refuse("an ID is invalid: use letters, digits and - _ ."))
+    }
+}
+
+fn refuse(why: impl Into<String>) -> ImportError {
+    ImportError::Invalid(why.into())
+}

@@ -1,0 +1,103 @@
+//! Tests the importers with the files in tests/golden/imports, and their routes.
+
+use brigade_backend::import::{Import, ImportError, Intent, Mapping, export_status, import_order};
+use brigade_backend::order::State;
+use brigade_net::clock::wall_ms;
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::support::{Site, both};
+
+const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/golden/imports");
+const PLATFORMS: [&str; 3] = ["deliverect", "square", "tastyigniter"];
+
+fn read_file(name: &str) -> Value {
+    serde_json::from_slice(&std::fs::read(format!("{GOLDEN}/{name}.json")).unwrap()).unwrap()
+}
+
+/// Imports a platform's example, after replacing the value at `pointer`.
+fn import_with(platform: &str, pointer: &str, value: Value) -> Result<Import, ImportError> {
+    let mut payload = read_file(platform);
+    *payload.pointer_mut(pointer).unwrap() = value;
+    let mapping: Mapping = serde_json::from_value(read_file("mappings")[platform].take()).unwrap();
+    import_order(platform.parse().unwrap(), &payload, &mapping)
+}
+
+#[test]
+fn orders_and_status_updates_match_golden_files() {
+    for platform in PLATFORMS {
+        let Intent::Place(order) = import_with(platform, "", read_file(platform)).unwrap().intent else {
+            panic!("{platform}")
+        };
+        assert_eq!(order.fault(), None);
+        let export =
+            |state: State| (state.as_str(), json!(export_status(&order.reference, state, "", Some(4)).unwrap()));
+        let result = json!({ "order": order, "updates": Value::from_iter(State::ALL.map(export)) });
+        if std::env::var_os("UPDATE_GOLDEN").is_some() {
+            std::fs::write(format!("{GOLDEN}/{platform}.expected.json"), format!("{result:#}\n")).unwrap();
+        }
+        assert_eq!(result, read_file(&format!("{platform}.expected")));
+    }
+}
+
+#[test]
+fn cancelled_unpaid_and_finished_orders_are_not_placed() {
+    for (platform, pointer, value, intent) in [
+        ("deliverect", "/status", json!(100), Intent::Cancel),
+        ("deliverect", "/status", json!(90), Intent::Ignore),
+        ("square", "/order/state", json!("DRAFT"), Intent::Ignore),
+        ("square", "/order/fulfillments/0/state", json!("CANCELED"), Intent::Cancel),
+        ("square", "/order/fulfillments/0/state", json!("COMPLETED"), Intent::Ignore),
+        ("tastyigniter", "/data/attributes/processed", json!(false), Intent::Ignore),
+        ("tastyigniter", "/data/attributes/status_id", json!(9), Intent::Cancel),
+    ] {
+        assert_eq!(import_with(platform, pointer, value).unwrap().intent, intent, "{platform} {pointer}");
+    }
+}
+
+#[test]
+fn invalid_payloads_are_refused() {
+    for (platform, pointer, value) in [
+        ("deliverect", "/items/0/quantity", json!(u64::MAX)),
+        ("deliverect", "/items/1/quantity", json!(10_000)),
+        ("deliverect", "/items/0/remark", json!("x".repeat(1 << 20))),
+        ("deliverect", "/items/1/remark", json!("x".repeat(2_000))),
+        ("deliverect", "/_id", json!("../accounts")),
+        ("square", "/order/line_items/0/quantity", json!("0.5")),
+        ("square", "/order/line_items/0/quantity", json!("NaN")),
+        ("square", "/order/line_items/0/modifiers/0/quantity", json!("99")),
+        ("square", "/order/line_items/0/name", json!("Crème brûlée")),
+        ("square", "/order/fulfillments", json!([])),
+        ("tastyigniter", "/data/attributes/order_time", json!("25:00")),
+        ("tastyigniter", "", read_file("square")),
+    ] {
+        assert!(import_with(platform, pointer, value).is_err(), "{platform} {pointer}");
+    }
+}
+
+both! {
+    async fn imported_order_is_placed_once_exported_and_cancelled(site: Site) {
+        let api = &site.first;
+        api.register("k1").await;
+        let other = api.add_client("t2", "other").await;
+        let soon = brigade_web::rfc3339(wall_ms() + 60_000);
+        let send = async |token: &str, id: &str, status: u32, plu: &str| {
+            let payload = json!({ "_id": id, "status": status, "pickupTime": soon, "items": [{ "plu": plu, "quantity": 2 }] });
+            api.call(token, Method::POST, "/v1/imports/deliverect", Some(&payload)).await
+        };
+        let (status, order) = send(&api.client, "a1", 1, "MARGHERITA").await;
+        assert_eq!((status.as_u16(), &order["items"]), (201, &json!(["margherita", "margherita"])), "{order}");
+        assert_eq!(send(&api.client, "a1", 1, "MARGHERITA").await.0, 200);
+        assert_eq!(send(&other, "a1", 1, "MARGHERITA").await.0, 201);
+        assert_eq!(send(&api.client, "a2", 1, "COLA").await.1["type"], "urn:brigade:problem:unknown-recipe");
+
+        let export = format!("/v1/orders/{}/export", order["id"].as_str().unwrap());
+        assert_eq!(api.read(&other, &export).await.0, 404);
+        assert_eq!(api.get(&export).await["body"]["status"], 20);
+        assert_eq!(send(&api.client, "a1", 100, "MARGHERITA").await.0, 200);
+        assert_eq!(api.get(&export).await["body"]["status"], 110);
+
+        assert_eq!(send(&api.client, "a3", 100, "MARGHERITA").await.0, 204);
+        assert_eq!(send(&api.client, "a3", 1, "MARGHERITA").await.1["status"], "CANCELLED");
+    }
+}
