@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 83] = [
+const COMMANDS: [&str; 93] = [
     "",
     "controller",
     "backend",
@@ -63,6 +63,16 @@ const COMMANDS: [&str; 83] = [
     "ctl recipes list",
     "ctl recipes show",
     "ctl recipes put",
+    "ctl recipes remove",
+    "ctl menu",
+    "ctl menu show",
+    "ctl menu sold-out",
+    "ctl menu available",
+    "ctl ingredients",
+    "ctl ingredients list",
+    "ctl ingredients deliver",
+    "ctl ingredients count",
+    "ctl ingredients forget",
     "ctl settings",
     "ctl settings show",
     "ctl settings put",

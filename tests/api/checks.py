@@ -29,6 +29,8 @@ RULES = {
     "place_order_by_key": "the settings limit the number of pizzas in an order",
     "change_order": "the settings limit the number of pizzas in an order",
     "quote_order": "ready_at must be in the next 30 days, and excludes promise_ms",
+    "mark_sold_out": "until must be within the next year",
+    "add_delivery": "the resulting level is limited",
     "register_kitchen": "urls are required in poll mode",
     "put_webhook": "a kitchen has at most 16 webhooks",
     "import_order": "the body must have the platform's format",
@@ -99,7 +101,7 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     if name == "follow_events" and b"limit is only allowed for polls" in response.content:
         return
     # The schemas do not express these rules, which apply to all IDs and texts.
-    if re.search(r'"\.\.?" is no|are not valid IDs|control character', response.content.decode().replace('\\"', '"')):
+    if re.search(r'"\.\.?" is no|are not valid IDs|control character|a note has|is listed twice|the quantity of', response.content.decode().replace('\\"', '"')):
         return
     assert word not in FORM, f"{word}: {response.content[:300]}"
     is_rule = name in RULES or FRACTION in response.content.decode()

@@ -38,11 +38,12 @@ def run(schemathesis, url, token, seconds, seed, *options):
 
 
 class Undo:
-    """Continuously undoes changes that would block further requests (drain, hold and settings), and places orders to create events."""
+    """Continuously undoes changes that would block further requests (drain, hold, menu and settings), and places orders to create events."""
 
     def __init__(self, api, token):
         self.api, self.token, self.stop = api, token, threading.Event()
         self.settings = self.ask("/v1/kitchen/settings")
+        self.recipe = {name: value for name, value in self.ask("/v1/recipes/margherita").items() if name not in ("id", "version")}
         self.thread = threading.Thread(target=self.work)
 
     def __enter__(self):
@@ -66,6 +67,8 @@ class Undo:
                     owners = [hold["owner"] for hold in kitchen["holds"] if hold["zone"] == zone]
                     self.ask("/v1/kitchen/resume", {"zone": zone, "override": owners, "reason": "a test"})
                 self.ask("/v1/kitchen/settings", self.settings, "PUT")
+                self.ask("/v1/recipes/margherita", {**self.recipe, "uses": {}}, "PUT")
+                self.ask("/v1/menu/available", {"kind": "recipe", "id": "margherita"})
                 self.ask(f"/v1/orders/guest-{time.monotonic_ns()}", {"items": ["margherita"]}, "PUT")
 
 

@@ -161,6 +161,7 @@ both! {
         assert_eq!((status.as_u16(), quote["ready_in_ms"].as_u64()), (200, Some(460_000)), "{quote}");
         assert_eq!(site.first.get("/v1/orders").await["items"], json!([]));
         let menu = site.first.get("/v1/menu").await;
-        assert_eq!(menu["items"][1], json!({ "recipe": "margherita", "kitchens": 1, "ready_in_ms": 400_000 }));
+        let item = &menu["items"][1];
+        assert_eq!(json!([item["recipe"], item["kitchens"], item["ready_in_ms"]]), json!(["margherita", 1, 400_000]));
     }
 }
