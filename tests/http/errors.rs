@@ -48,8 +48,9 @@ async fn ten_megabyte_body_is_refused_with_reason() {
     let body = reqwest::Body::wrap_stream(futures::stream::iter(chunks));
     send(put().body(body)).await.problem(413, "too-large");
     // A body below the API's limit may still be too large for a log entry.
-    let reason = json!({ "items": vec!["margherita-with-a-name-of-some-length"; 5_000] });
-    kitchen.put("/v1/orders/a", reason).await.problem(413, "too-large");
+    let mut recipe = crate::audit::body("PUT", "/v1/recipes/{id}", &json!(null));
+    recipe["title"] = "x".repeat(100_000).into();
+    kitchen.put("/v1/recipes/a", recipe).await.problem(413, "too-large");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

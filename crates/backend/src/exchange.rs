@@ -21,7 +21,7 @@ use super::store::{Error, OrderRow};
 const HELD_MAX: usize = 10_000;
 /// Maximum length of each text field in a log line, in bytes.
 const TEXT_MAX: usize = 4_096;
-/// Maximum size of the assignments in a response. A polled kitchen accepts 1 MiB, and the largest order has about 170 KiB.
+/// Maximum size of the assignments in a response. A polled kitchen accepts 1 MiB, and the largest order has less than 64 KiB.
 const ASSIGNMENTS_BYTES_MAX: usize = 512 << 10;
 /// Minimum time before the same instructions are sent again, in milliseconds. A kitchen needs time to act on them.
 const RESEND_MS: Millis = 1_000;

@@ -47,6 +47,8 @@ both! {
         line.kitchen.report.limit_milli_per_hour = Some(1_000_000_000);
         offer(&mut line, json!({})).await;
         let items = json!(vec![json!({ "recipe": "funghi", "note": "x".repeat(500) }); 100]);
+        let large = json!({ "recipe": "funghi", "size": "x".repeat(48), "note": "x".repeat(500) });
+        assert_eq!(route(&site, "large", json!(vec![large; 100])).await, "invalid");
         for n in 0..12 {
             assert_eq!(route(&site, &format!("o{n}"), items.clone()).await, "k1");
         }

@@ -13,6 +13,8 @@ pub use choice::{Choice, Part, QUANTITY_MAX, Quantity};
 /// Limits that keep an instruction within the 4,096 bytes that devices accept.
 pub const OPTIONS_MAX: usize = 12;
 pub const NOTE_BYTES_MAX: usize = 500;
+/// Maximum size of an order's items as JSON. The whole order must fit into a log entry of 64 KiB.
+const ITEMS_BYTES_MAX: usize = 56_000;
 
 /// One pizza of an order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,6 +71,10 @@ pub fn check_note(note: &str) -> Result<(), String> {
 /// Checks the items and the note of an order, as far as that is possible without the menu.
 pub fn check_order(items: &[Item], note: &str) -> Result<(), String> {
     items.iter().try_for_each(Item::check)?;
+    let bytes = serde_json::to_vec(items).map_or(0, |json| json.len());
+    if bytes > ITEMS_BYTES_MAX {
+        return Err(format!("items has {bytes} bytes in JSON: use at most {ITEMS_BYTES_MAX}, or split the order"));
+    }
     check_note(note)
 }
 

@@ -255,6 +255,10 @@ fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Resu
     if command.since() > kitchen.rules() {
         return Err(format!("it needs rules version {}: upgrade all replicas, then send it again", command.since()));
     }
+    // The same applies to a recipe that leaves no room for the rest of its log entry.
+    if brigade_kitchen::rows::encode(&command).len() + 2_048 > brigade_replica::Options::COMMAND_BYTES_MAX {
+        return Err("it is too large: remove options or ingredients".to_owned());
+    }
     Ok(Some(command))
 }
 
