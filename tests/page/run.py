@@ -445,6 +445,11 @@ def shoot_lower_half(browser, folder):
 
 def main(program, folder):
     os.makedirs(folder, exist_ok=True)
+    with Kitchen(program, orders=0) as kitchen, Browser() as browser:
+        store_admin_token(browser, kitchen)
+        browser.open(f"{kitchen.apis[1]}/#tablet")
+        browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live'")
+        check_menu(browser, kitchen, folder)
     with Kitchen(program) as kitchen, Browser() as browser:
         check_access(browser, kitchen, folder)
         store_admin_token(browser, kitchen)
@@ -452,7 +457,6 @@ def main(program, folder):
         time.sleep(8)
         shoot_all_sizes(browser, folder, "busy")
         check_keyboard(browser, folder)
-        check_menu(browser, kitchen, folder)
         check_suspended_replica(browser, kitchen)
         check_failover(browser, kitchen)
         shoot_all_sizes(browser, folder, "after-failover")
