@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 93] = [
+const COMMANDS: [&str; 100] = [
     "",
     "controller",
     "backend",
@@ -99,6 +99,13 @@ const COMMANDS: [&str; 93] = [
     "ctl tokens list",
     "ctl tokens add",
     "ctl tokens revoke",
+    "ctl label",
+    "ctl webhooks",
+    "ctl webhooks list",
+    "ctl webhooks put",
+    "ctl webhooks remove",
+    "ctl webhooks deliveries",
+    "ctl webhooks redeliver",
     "ctl backup",
     "ctl verify",
     "ctl restore",
