@@ -20,7 +20,7 @@ const stage = { QUEUED: "", PREPPING: "prep", PREPPED: "prep", LOADING: "oven", 
 
 /** Returns the element for a pizza. If the pizza has been started and the role permits it, its name is a button that reports it as bad. */
 const chip = (p, o) => h("li.chip", { key: p.id, class: stage[p.state], title: `pizza ${p.id}` },
-  p.state !== "QUEUED" && may(`/v1/pizzas/${p.id}/remake`) ? h("button.name", { onclick: () => remake(p, o), "aria-label": `${p.recipe}, ${plain(p.state)}: report as bad and make again` }, p.recipe) : h("b", {}, p.recipe), " ", plain(p.state),
+  p.state !== "QUEUED" && may(`/v1/pizzas/${p.id}/remake`) ? h("button.name", { onclick: () => remake(p, o), "aria-label": `${p.recipe}, ${plain(p.state)}: report as bad and make again` }, p.recipe) : h("b", {}, p.recipe), " ", !o.scheduled && plain(p.state),
   p.waits_for && ` · waiting for ${p.waits_for.replaceAll("-", " ")}`, p.incident && ` · question ${p.incident}`, describeWishes(p) && h("i.wish", {}, ` · ${describeWishes(p)}`),
   may(`/v1/pizzas/${p.id}/cancellation`) && h("button.edit", { onclick: () => changePizza(p, o), "aria-label": `change or cancel this ${p.recipe}` }, "…"));
 

@@ -182,7 +182,10 @@ impl Kitchen {
     }
 
     fn edit_items(&mut self, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
+        let unstarted = removed.iter().filter(|pizza| !self.has_started(**pizza)).count();
         removed.iter().for_each(|pizza| self.discard(*pizza, Spoiled::Cancelled, false));
+        // No food was thrown away for these.
+        self.meta.discarded -= unstarted as u64;
         let Some(order) = self.orders.get_mut(id) else { return };
         order.changes.placed.get_or_insert_with(|| order.items.clone());
         for pizza in removed {

@@ -41,6 +41,7 @@ fn change_keeps_started_pizza_and_replaces_waiting_one() {
     assert_eq!(replace(&mut line, &["seen", "plain", "seen"]), Reply::Unchanged);
     assert!(matches!(line.order("o1", &["plain", "plain"]), Reply::Placed { created: false, .. }));
     assert_eq!(finish(&mut line), ["0 plain", "2 seen", "3 seen"]);
+    assert_eq!(line.kitchen().meta().discarded, 0);
     assert!(is_too_late(&replace(&mut line, &["plain"])));
 }
 
