@@ -123,7 +123,11 @@ impl Kitchen {
         if known.is_some_and(|row| row.webhook == webhook) {
             return Ok(Reply::Unchanged);
         }
-        let counts = known.map_or([0; 3], |row| row.counts);
+        if known.is_some_and(|row| row.webhook.shop != webhook.shop) {
+            // The new shop must not receive the deliveries of the old one.
+            self.remove_webhook(&webhook.id)?;
+        }
+        let counts = self.webhooks.get(&webhook.id).map_or([0; 3], |row| row.counts);
         self.webhooks.insert(webhook.id.clone(), WebhookRow { webhook, counts });
         Ok(Reply::Done)
     }

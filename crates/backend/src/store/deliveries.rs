@@ -48,8 +48,8 @@ pub(super) async fn queue_deliveries(
         display_number: body.display_number.clone(),
         reference: body.reference.clone(),
     };
-    let sql =
-        "INSERT INTO deliveries (webhook, order_id, notice) SELECT id, $1, $2 FROM webhooks WHERE shop IN ('', $3)";
+    let sql = "INSERT INTO deliveries (webhook, shop, order_id, notice) \
+               SELECT id, shop, $1, $2 FROM webhooks WHERE shop IN ('', $3)";
     sqlx::query(sql).bind(order.as_str()).bind(to_json(&notice)).bind(client).execute(connection).await?;
     Ok(())
 }
@@ -111,13 +111,15 @@ impl Queue for Store {
 
     async fn list_due(&self) -> Result<Vec<Job>, Error> {
         let busy = "SELECT * FROM webhooks WHERE EXISTS (SELECT 1 FROM deliveries WHERE webhook = webhooks.id AND state = 'pending')";
+        // The shop is compared because it may change while a delivery is being queued, or between these queries.
         let due = "SELECT * FROM deliveries d WHERE webhook = $1 AND state = 'pending' AND due_wall <= $2 AND NOT EXISTS \
-                   (SELECT 1 FROM deliveries WHERE webhook = $1 AND order_id = d.order_id AND state = 'pending' AND seq < d.seq) \
-                   ORDER BY seq LIMIT $3";
+                   (SELECT 1 FROM deliveries WHERE webhook = $1 AND order_id = d.order_id AND state = 'pending' AND seq < d.seq \
+                   AND shop = $4) AND shop = $4 ORDER BY seq LIMIT $3";
         let mut jobs = Vec::new();
         for row in sqlx::query(busy).fetch_all(&self.read).await? {
             let webhook = webhook_of(&row)?;
             let query = sqlx::query(due).bind(&webhook.id).bind(int(wall_ms())).bind(IN_FLIGHT_MAX as i64);
+            let query = query.bind(webhook.shop.clone().unwrap_or_default());
             for row in query.fetch_all(&self.read).await? {
                 jobs.push(Job { webhook: webhook.clone(), delivery: delivery_of(&row)? });
             }

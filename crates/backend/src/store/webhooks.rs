@@ -43,9 +43,13 @@ pub async fn put_webhook(
 ) -> Result<(), Error> {
     // An order that changed while an earlier webhook with this ID was being removed may have left a delivery.
     delete_orphans(connection, &new.id).await?;
+    let shop = new.shop.unwrap_or_default();
+    // The new shop must not receive the deliveries of the old one.
+    let sql = "DELETE FROM deliveries WHERE webhook = $1 AND shop <> $2";
+    sqlx::query(sql).bind(&new.id).bind(&shop).execute(&mut *connection).await?;
     let sql = "INSERT INTO webhooks (id, url, shop, secret) VALUES ($1, $2, $3, $4) ON CONFLICT (id) DO UPDATE \
                SET url = $2, shop = $3, secret = CASE WHEN $5 = 1 THEN $4 ELSE webhooks.secret END";
-    let query = sqlx::query(sql).bind(new.id).bind(new.url).bind(new.shop.unwrap_or_default());
+    let query = sqlx::query(sql).bind(new.id).bind(new.url).bind(shop);
     query.bind(to_json(&new.secret)).bind(i64::from(rotate_secret)).execute(&mut *connection).await?;
     add_audit(connection, &entry).await
 }

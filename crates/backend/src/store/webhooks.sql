@@ -8,6 +8,7 @@ CREATE TABLE webhooks (
 CREATE TABLE deliveries (
     seq {serial},
     webhook TEXT NOT NULL,
+    shop TEXT NOT NULL,                 -- the webhook's shop when the row was added
     order_id TEXT NOT NULL,
     notice TEXT NOT NULL,               -- JSON
     state TEXT NOT NULL DEFAULT 'pending',

@@ -40,11 +40,23 @@ both! {
         assert_eq!(list_statuses(&all, "o1"), ["ASSIGNED", "ACCEPTED", "READY"]);
         assert!(all.iter().all(|request| request.is_signed_with(&added["secret"]) && request.read_data("id") == "o1"));
 
-        let rotated = put_webhook(api, "w", json!({ "url": receiver.url, "rotate_secret": true })).await;
+        let rotated = put_webhook(api, "w", json!({ "url": receiver.url, "shop": "shop", "rotate_secret": true })).await;
         api.post("/v1/webhooks/w/redelivery", &json!({ "number": read_log("number").await[0] })).await;
         receiver.wait_until(|all| all.iter().any(|request| request.is_signed_with(&rotated["secret"]))).await;
         api.delete(&api.operator, "/v1/webhooks/w").await;
         assert_eq!(put_webhook(api, "w", json!({ "url": receiver.url })).await["delivered"], 0);
+    }
+
+    async fn changed_shop_drops_deliveries(site: Site) {
+        site.options = Options { webhooks: allow_loopback(), ..site.options };
+        site.first = site.another().await;
+        let (api, receiver) = (&site.first, Receiver::start(STALL).await);
+        let put_shop = async |shop: &str| put_webhook(api, "w", json!({ "url": receiver.url, "shop": shop })).await;
+        put_shop("shop").await;
+        api.register("k1").await;
+        api.place("o1").await;
+        assert!(put_shop("shop").await["pending"].as_u64().unwrap() > 0);
+        assert_eq!(put_shop("other").await["pending"], 0);
     }
 
     async fn webhook_needs_root_and_public_target_and_hides_secret(site: Site) {

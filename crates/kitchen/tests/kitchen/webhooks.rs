@@ -84,3 +84,14 @@ fn full_queue_abandons_oldest_deliveries() {
     assert_eq!(queue.list_due()[0], LOGGED_MAX + 3);
     assert_eq!(queue.change(WebhookChange::Remove { id: "w".into() }), Reply::Done);
 }
+
+#[test]
+fn changed_shop_drops_deliveries() {
+    let mut queue = Queue::with_orders(1);
+    queue.record(1, 0, true);
+    for (shop, counts) in [(None, [1, 1, 0]), (Some("other".to_owned()), [0; 3])] {
+        let webhook = Webhook { id: "w".into(), url: "new".into(), shop, secret: Secret([7; 32]) };
+        queue.change(WebhookChange::Put { webhook, rotate_secret: false });
+        assert_eq!(queue.kitchen.find_webhook("w").unwrap().counts, counts);
+    }
+}
