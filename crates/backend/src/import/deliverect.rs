@@ -62,7 +62,8 @@ fn list_lines(products: &[Product], factor: usize, remark: &str) -> Vec<Line> {
         let count = product.quantity.saturating_mul(factor);
         // An inherited remark of this length is refused later. Copying all of it for each product could exhaust the memory.
         let note = format!("{remark:.1000} {}", join_remark(product));
-        if product.is_combo {
+        // A combo without sub-items counts as a product, so it must be a recipe or be listed in `ignore`.
+        if product.is_combo && !product.sub_items.is_empty() {
             return list_lines(&product.sub_items, count, &note);
         }
         vec![Line {

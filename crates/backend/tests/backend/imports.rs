@@ -75,6 +75,15 @@ fn invalid_payloads_are_refused() {
     }
 }
 
+#[test]
+fn combo_without_sub_items_counts_as_product() {
+    let import = |is_combo: bool| {
+        let item = json!({ "plu": "PZ-02", "quantity": 1, "isCombo": is_combo });
+        import_with("deliverect", "/items/0", item).unwrap().intent
+    };
+    assert_eq!(import(true), import(false));
+}
+
 both! {
     async fn imported_order_is_placed_once_exported_and_cancelled(site: Site) {
         let api = &site.first;
