@@ -14,6 +14,8 @@ use crate::{Epoch, InCharge, Kitchen, Pizza, PizzaId, PizzaState};
 
 /// Amount to advance the discard counter on restore. It exceeds the number of discards that can have occurred since the backup.
 const DISCARDS_AHEAD: u32 = 1 << 20;
+/// The same for webhook deliveries, whose receivers may ignore a number that is lower than one they have seen.
+const DELIVERIES_AHEAD: u64 = 1 << 32;
 
 impl Kitchen {
     /// Returns the initial state of a new incarnation whose log continues after `index`. The open orders are renumbered so that
@@ -25,6 +27,9 @@ impl Kitchen {
         // The original cluster may still be running, so this one needs its own ID.
         self.meta.cluster = Default::default();
         self.meta.discards = self.meta.discards.saturating_add(DISCARDS_AHEAD);
+        if self.webhooks().next().is_some() {
+            self.meta.deliveries = self.meta.deliveries.saturating_add(DELIVERIES_AHEAD);
+        }
         self.forget_work();
         let mut orders: Vec<Order> = self.orders.values().cloned().collect();
         orders.sort_by_key(|order| order.number);

@@ -95,3 +95,9 @@ fn changed_shop_drops_deliveries() {
         assert_eq!(queue.kitchen.find_webhook("w").unwrap().counts, counts);
     }
 }
+
+#[test]
+fn restore_skips_delivery_numbers_used_since_backup() {
+    let restored = Queue::with_orders(1).kitchen.restored(2, 10_000).unwrap();
+    assert!(restored.meta().deliveries > Queue::with_orders(5).kitchen.meta().deliveries);
+}
