@@ -7,6 +7,9 @@ use super::mapping::{ForeignOrder, Line};
 use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key, refuse};
 use crate::order::State;
 
+/// Key of a line item without a name.
+const UNNAMED: &str = "Custom Amount";
+
 #[derive(Deserialize)]
 struct Order {
     id: String,
@@ -61,7 +64,8 @@ struct Recipient {
 }
 
 pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
-    let order = Order::deserialize(payload.get("order").unwrap_or(payload))?;
+    let mut order = Order::deserialize(payload.get("order").unwrap_or(payload))?;
+    remove_ignored(&mut order.line_items, mapping);
     let key = format!("square/{}", check_key(&order.id)?);
     let states: Vec<&str> = order.fulfillments.iter().map(|fulfillment| fulfillment.state.as_str()).collect();
     let intent = match (order.state.as_str(), &states[..]) {
@@ -71,6 +75,14 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
         _ => return Err(refuse("a Square order must have exactly one fulfillment")),
     };
     Ok(Import { key, intent })
+}
+
+/// Ignored products and modifiers may be sold by weight, so their quantities must not be checked.
+fn remove_ignored(items: &mut Vec<LineItem>, mapping: &Mapping) {
+    items.retain(|item| !mapping.ignore.contains(item.name.as_deref().unwrap_or(UNNAMED)));
+    for item in items {
+        item.modifiers.retain(|modifier| !mapping.ignore.contains(&modifier.name));
+    }
 }
 
 fn convert_order(mut order: Order, key: &str) -> Result<ForeignOrder, ImportError> {
@@ -90,7 +102,7 @@ fn convert_order(mut order: Order, key: &str) -> Result<ForeignOrder, ImportErro
 fn convert_line(item: LineItem) -> Result<Line, ImportError> {
     let convert = |m: Modifier| parse_quantity(m.quantity.as_deref().unwrap_or("1")).map(|quantity| (m.name, quantity));
     Ok(Line {
-        product: item.name.unwrap_or_else(|| "Custom Amount".to_owned()),
+        product: item.name.unwrap_or_else(|| UNNAMED.to_owned()),
         count: parse_quantity(&item.quantity)? as usize,
         // Square names the only variation of an item "Regular".
         size: item.variation_name.filter(|name| !name.is_empty() && name != "Regular"),

@@ -84,6 +84,14 @@ fn combo_without_sub_items_counts_as_product() {
     assert_eq!(import(true), import(false));
 }
 
+#[test]
+fn ignored_product_or_modifier_may_have_fractional_quantity() {
+    let import = |items: Value| import_with("square", "/order/line_items", items).unwrap().intent;
+    let ignored = json!({ "name": "Lemonade", "quantity": "0.35" });
+    let mixed = json!([{ "name": "Funghi", "quantity": "1", "modifiers": [ignored] }, ignored]);
+    assert_eq!(import(mixed), import(json!([{ "name": "Funghi", "quantity": "1" }])));
+}
+
 both! {
     async fn imported_order_is_placed_once_exported_and_cancelled(site: Site) {
         let api = &site.first;
