@@ -171,6 +171,7 @@ impl Backend {
             .write(move |c| {
                 Box::pin(async move {
                     store::prune_logs(c, wall.saturating_sub(logs)).await?;
+                    store::expire_deliveries(c, wall).await?;
                     store::prune_deliveries(c, wall.saturating_sub(logs)).await?;
                     store::prune_changes(c, wall.saturating_sub(changes)).await
                 })

@@ -17,6 +17,8 @@ use crate::new_order::NewOrder;
 
 /// Duration of a claim: twice the time limit of an attempt.
 const CLAIM_MS: u64 = 30_000;
+/// Maximum time for which a delivery stays pending.
+const PENDING_MS_MAX: u64 = 72 * 3_600_000;
 
 fn delivery_of(row: &AnyRow) -> Result<Delivery, Error> {
     Ok(Delivery {
@@ -48,9 +50,10 @@ pub(super) async fn queue_deliveries(
         display_number: body.display_number.clone(),
         reference: body.reference.clone(),
     };
-    let sql = "INSERT INTO deliveries (webhook, shop, order_id, notice) \
-               SELECT id, shop, $1, $2 FROM webhooks WHERE shop IN ('', $3)";
-    sqlx::query(sql).bind(order.as_str()).bind(to_json(&notice)).bind(client).execute(connection).await?;
+    let sql = "INSERT INTO deliveries (webhook, shop, order_id, notice, queued_wall) \
+               SELECT id, shop, $1, $2, $4 FROM webhooks WHERE shop IN ('', $3)";
+    let query = sqlx::query(sql).bind(order.as_str()).bind(to_json(&notice)).bind(client);
+    query.bind(int(wall)).execute(connection).await?;
     Ok(())
 }
 
@@ -61,14 +64,25 @@ pub async fn redeliver(
     number: Option<u64>,
     entry: AuditEntry,
 ) -> Result<bool, Error> {
-    let sql = "UPDATE deliveries SET state = 'pending', failures = 0, due_wall = 0 \
+    let sql = "UPDATE deliveries SET state = 'pending', failures = 0, due_wall = 0, queued_wall = $3 \
                WHERE webhook = $1 AND (seq = $2 OR ($2 < 0 AND state <> 'delivered'))";
-    let done = sqlx::query(sql).bind(id).bind(number.map_or(-1, int)).execute(&mut *connection).await?;
+    let query = sqlx::query(sql).bind(id).bind(number.map_or(-1, int)).bind(int(wall_ms()));
+    let done = query.execute(&mut *connection).await?;
     if number.is_some() && done.rows_affected() == 0 {
         return Ok(false);
     }
     add_audit(connection, &entry.with_detail(number.map(|n| format!("delivery {n}")).unwrap_or_default())).await?;
     Ok(true)
+}
+
+/// Fails deliveries that have been pending for too long. If a receiver hangs, most of them never use up their attempts.
+pub async fn expire_deliveries(connection: &mut AnyConnection, wall: u64) -> Result<(), Error> {
+    let result = SendResult { wall, is_delivered: false, text: "not delivered within three days".to_owned() };
+    let sql = "UPDATE deliveries SET state = 'failed', due_wall = $1, result = $2 \
+               WHERE state = 'pending' AND queued_wall < $3";
+    let query = sqlx::query(sql).bind(int(wall)).bind(to_json(&result));
+    query.bind(int(wall.saturating_sub(PENDING_MS_MAX))).execute(connection).await?;
+    Ok(())
 }
 
 /// Deletes deliveries that ended before the given time.

@@ -30,7 +30,7 @@ pub use audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
 pub use changes::{REVOCATION, prune_changes};
 pub use claims::{Claim, claim, renew_claims};
 pub use configurations::{StoredConfiguration, put_configuration};
-pub use deliveries::{prune_deliveries, redeliver};
+pub use deliveries::{expire_deliveries, prune_deliveries, redeliver};
 pub use early_cancellations::{add_early_cancellation, find_early_cancellation};
 pub use error::Error;
 pub use history::HistoryRow;

@@ -14,6 +14,7 @@ CREATE TABLE deliveries (
     state TEXT NOT NULL DEFAULT 'pending',
     attempts BIGINT NOT NULL DEFAULT 0,
     failures BIGINT NOT NULL DEFAULT 0,
+    queued_wall BIGINT NOT NULL,        -- reset by a redelivery
     due_wall BIGINT NOT NULL DEFAULT 0, -- also the end of an instance's claim
     result TEXT NOT NULL DEFAULT 'null' -- JSON
 );

@@ -4,6 +4,8 @@
 mod receiver;
 
 use brigade_backend::Options;
+use brigade_backend::store::{Store, expire_deliveries};
+use brigade_net::clock::wall_ms;
 use brigade_protocol::exchange::Progress;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -57,6 +59,18 @@ both! {
         api.place("o1").await;
         assert!(put_shop("shop").await["pending"].as_u64().unwrap() > 0);
         assert_eq!(put_shop("other").await["pending"], 0);
+    }
+
+    async fn delivery_without_attempts_fails_after_three_days(site: Site) {
+        let (store, now) = (Store::open(&site.options).await.unwrap(), wall_ms());
+        // The row has no webhook, so no sender changes it.
+        let sql = "INSERT INTO deliveries (webhook, shop, order_id, notice, queued_wall) VALUES ('w', '', 'o1', '{}', $1)";
+        let insert = sqlx::query(sql).bind(i64::try_from(now).unwrap());
+        store.write(move |c| Box::pin(async move { Ok(insert.execute(c).await?.rows_affected()) })).await.unwrap();
+        for (hours, counts) in [(72_u64, [1, 0, 0]), (73, [0, 0, 1])] {
+            store.write(move |c| Box::pin(expire_deliveries(c, now + hours * 3_600_000))).await.unwrap();
+            assert_eq!(store.count_deliveries("w").await.unwrap(), counts);
+        }
     }
 
     async fn webhook_needs_root_and_public_target_and_hides_secret(site: Site) {
