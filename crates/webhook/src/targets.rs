@@ -10,7 +10,7 @@ use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use serde::{Deserialize, Serialize};
 
 const URL_BYTES_MAX: usize = 1_000;
-/// Shorter than the APIs' request timeouts.
+/// Applies to registration, and is shorter than the APIs' request timeouts. `Sender` has its own limit.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Networks that are not on the public Internet, from IANA's special-purpose registries. 168.63.129.16 is Azure's host agent.
@@ -74,7 +74,8 @@ impl Options {
     pub async fn check_target(&self, url: &str) -> Result<Url, TargetError> {
         let url = self.parse_target(url)?;
         if let Some(name) = url.domain() {
-            self.resolve_name(name).await?;
+            let lookup = tokio::time::timeout(LOOKUP_TIMEOUT, self.resolve_name(name));
+            lookup.await.map_err(|_| TargetError::Unresolved(name.to_owned()))??;
         }
         Ok(url)
     }
@@ -94,8 +95,8 @@ impl Options {
 
     /// Returns the permitted addresses of a host. Fails if there are none.
     async fn resolve_name(&self, name: &str) -> Result<Vec<SocketAddr>, TargetError> {
-        let found = tokio::time::timeout(LOOKUP_TIMEOUT, tokio::net::lookup_host((name, 0))).await;
-        let mut addresses: Vec<SocketAddr> = found.into_iter().flatten().flatten().collect();
+        let found = tokio::net::lookup_host((name, 0)).await;
+        let mut addresses: Vec<SocketAddr> = found.into_iter().flatten().collect();
         let first = addresses.first().ok_or_else(|| TargetError::Unresolved(name.to_owned()))?.ip();
         addresses.retain(|address| self.check_address(address.ip()).is_ok());
         if addresses.is_empty() { Err(TargetError::Internal(first)) } else { Ok(addresses) }
