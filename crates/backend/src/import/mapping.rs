@@ -73,8 +73,8 @@ impl Mapping {
     fn translate_line(&self, line: &Line) -> Result<Value, ImportError> {
         let modifiers = line.modifiers.iter().filter(|(key, _)| !self.ignore.contains(key));
         let (sizes, options): (Vec<_>, Vec<_>) = modifiers.partition(|(key, _)| self.sizes.contains_key(key));
-        let mut sizes =
-            line.size.iter().filter(|key| !self.ignore.contains(*key)).chain(sizes.iter().map(|(key, _)| key));
+        let chosen = sizes.iter().filter(|(_, quantity)| *quantity > 0.0).map(|(key, _)| key);
+        let mut sizes = line.size.iter().filter(|key| !self.ignore.contains(*key)).chain(chosen);
         let (size, None) = (sizes.next(), sizes.next()) else {
             return Err(refuse("an item has two sizes: send only one"));
         };

@@ -92,6 +92,15 @@ fn ignored_product_or_modifier_may_have_fractional_quantity() {
     assert_eq!(import(mixed), import(json!([{ "name": "Funghi", "quantity": "1" }])));
 }
 
+#[test]
+fn size_with_quantity_zero_is_not_selected() {
+    let import = |modifiers: Value| {
+        let item = json!({ "plu": "PZ-02", "quantity": 1, "subItems": modifiers });
+        import_with("deliverect", "/items/0", item).unwrap().intent
+    };
+    assert_eq!(import(json!([{ "plu": "SZ-L", "quantity": 0 }])), import(json!([])));
+}
+
 both! {
     async fn imported_order_is_placed_once_exported_and_cancelled(site: Site) {
         let api = &site.first;
