@@ -13,11 +13,16 @@ const CELL: &str = "device = [
 
 /// Returns a cell with a prepared pizza and a waiting bake. `cases` are branches of the script's `case` statement.
 async fn prepare_pizza(cases: &str, window_ms: u64) -> (Rig, Controller) {
+    prepare_bake(cases, 300, window_ms).await
+}
+
+/// Like `prepare_pizza`. The script must answer within about `bake_ms` + 2 s, or the bake fails with `UNCONFIRMED`.
+async fn prepare_bake(cases: &str, bake_ms: u64, window_ms: u64) -> (Rig, Controller) {
     let rig = Rig::start(CELL, &format!("echo $1 >>calls; case $1 in {cases} esac"));
     let mut controller = rig.connect_controller().await;
     controller.run_action("arm", Action::Prep).await;
     controller.wait_until_ready("oven1").await;
-    let mut bake = TaskStart { after: Some(After::loaded(0)), ..task("bake", Action::Bake, 300) };
+    let mut bake = TaskStart { after: Some(After::loaded(0)), ..task("bake", Action::Bake, bake_ms) };
     bake.params.window_ms = Some(window_ms);
     controller.start("oven1", bake);
     controller.until_task("oven1", "1.0.0-bake", TaskState::Waiting).await;
@@ -26,11 +31,11 @@ async fn prepare_pizza(cases: &str, window_ms: u64) -> (Rig, Controller) {
 
 #[tokio::test]
 async fn oven_without_sensor_follows_its_robots() {
-    let (_rig, mut controller) = prepare_pizza(r#"load) echo '{"moved": true}'; sleep 120;;"#, 60_000).await;
+    let (_rig, mut controller) = prepare_bake(r#"load) echo '{"moved": true}'; sleep 120;;"#, 5_000, 60_000).await;
     controller.start("arm", task("load", Action::Load, 1));
     controller.until_task("oven1", "1.0.0-bake", TaskState::Finished).await;
     let bake = &controller.states["oven1"].tasks[0];
-    assert!(bake.ended_up.unwrap() - bake.began_up.unwrap() >= 300, "{bake:?}");
+    assert!(bake.ended_up.unwrap() - bake.began_up.unwrap() >= 5_000, "{bake:?}");
     controller.run_action("arm2", Action::Unload).await;
     assert_eq!(controller.states["arm2"].holds[0].pizza, "1.0.0".parse().ok());
     controller.wait_for_state("oven1", |state| state.holds.is_empty()).await;
@@ -88,8 +93,9 @@ async fn lines_oven_stays_in_startup_until_first_message() {
 
 #[tokio::test]
 async fn unconfirmed_bake_fails_before_window_ends_even_if_heat_off_fails() {
-    for (bake, code) in [("sleep 120", "UNCONFIRMED"), ("exit 1", "EXIT_1")] {
-        let (_rig, mut controller) = prepare_pizza(&format!("bake) {bake};; heat_off) exit 1;;"), 600_000).await;
+    for (bake, bake_ms, code) in [("sleep 120", 300, "UNCONFIRMED"), ("exit 1", 600_000, "EXIT_1")] {
+        let (_rig, mut controller) =
+            prepare_bake(&format!("bake) {bake};; heat_off) exit 1;;"), bake_ms, 600_000).await;
         controller.run_action("arm", Action::Load).await;
         controller.until_task("oven1", "1.0.0-bake", TaskState::Failed).await;
         assert_eq!(controller.states["oven1"].tasks[0].code, code);
