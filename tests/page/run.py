@@ -189,7 +189,9 @@ def check_menu(browser, kitchen, folder):
     expected = "allergens: fish, gluten, milk · large, anchovies (left half) · “<img src=x>”"
     browser.wait_for("the order can be handed out", f"document.getElementById('ready').textContent.includes('{expected}')", 180)
     for name, action, value, shown in [("option Anchovies", "for a while", 30, "sold out until"), ("ingredient dough", "delivery", 9_000_000, " left")]:
-        browser.run(f"document.querySelector('#menu [aria-label=\"{name}\"]').click()")
+        button = f"document.querySelector('#menu [aria-label=\"{name}\"]')"
+        browser.wait_for(f"the menu shows {name}", f"{button} !== null")
+        browser.run(f"{button}.click()")
         browser.run(f"[...document.querySelectorAll('label.choice')].find(l => l.textContent.includes('{action}')).click()")
         browser.run(f"document.querySelector('[name=field]').value = {value}")
         browser.run(confirm_dialog(action, "checked"))
