@@ -23,6 +23,8 @@ const HELD_MAX: usize = 10_000;
 const TEXT_MAX: usize = 4_096;
 /// Maximum size of the assignments in a response. A polled kitchen accepts 1 MiB, and the largest order has less than 64 KiB.
 const ASSIGNMENTS_BYTES_MAX: usize = 512 << 10;
+/// Maximum size of the changes to items in a response.
+const CHANGES_BYTES_MAX: usize = 256 << 10;
 /// Minimum time before the same instructions are sent again, in milliseconds. A kitchen needs time to act on them.
 const RESEND_MS: Millis = 1_000;
 
@@ -145,10 +147,10 @@ impl Backend {
             lease_ms: self.options().lease_ms,
             acknowledged: absorbed.row.cursor,
             logs_acknowledged: (!request.logs.is_empty()).then_some(absorbed.row.logs_cursor),
-            assignments: limit_size(new.map(|row| assignment(row, wall))),
+            assignments: limit_size(new.map(|row| assignment(row, wall)), ASSIGNMENTS_BYTES_MAX),
             revoked: self.revoked(kitchen, &own, &held, &absorbed.mentioned).await?,
             cancellations: cancelled.map(cancellation).collect(),
-            changes: own.iter().filter_map(OrderRow::find_pending_change).collect(),
+            changes: limit_size(own.iter().filter_map(OrderRow::find_pending_change), CHANGES_BYTES_MAX),
             configuration: self.configuration_for(kitchen, request.configuration).await?,
         })
     }
@@ -228,14 +230,14 @@ fn assignment(row: &OrderRow, wall: u64) -> Assignment {
     }
 }
 
-/// Returns the assignments that fit into one response. The others follow in the next one.
-fn limit_size(assignments: impl Iterator<Item = Assignment>) -> Vec<Assignment> {
+/// Returns the instructions that fit into one response. The others follow in the next one.
+fn limit_size<T: serde::Serialize>(instructions: impl Iterator<Item = T>, bytes_max: usize) -> Vec<T> {
     let mut bytes = 0;
-    let fits = |assignment: &Assignment| {
-        bytes += serde_json::to_vec(assignment).map_or(0, |json| json.len());
-        bytes <= ASSIGNMENTS_BYTES_MAX
+    let fits = |instruction: &T| {
+        bytes += serde_json::to_vec(instruction).map_or(0, |json| json.len());
+        bytes <= bytes_max
     };
-    assignments.take_while(fits).collect()
+    instructions.take_while(fits).collect()
 }
 
 fn cancellation(row: &OrderRow) -> Cancellation {

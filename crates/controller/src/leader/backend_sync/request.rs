@@ -12,6 +12,9 @@ use brigade_protocol::exchange::{
 };
 use brigade_protocol::{Id, Millis};
 
+/// Maximum size of the outcomes in a request. The backend accepts 2 MiB, and the largest outcome has about 64 KiB.
+const OUTCOMES_BYTES_MAX: usize = 512 << 10;
+
 /// Content of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestContent {
@@ -33,7 +36,12 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeReque
     let meta = kitchen.meta();
     let mut outcomes = Vec::new();
     if what == RequestContent::Outcomes {
-        outcomes = kitchen.feed().take(EXCHANGE_ITEMS_MAX).map(outcome).collect();
+        let mut bytes = 0;
+        let fits = |outcome: &Outcome| {
+            bytes += serde_json::to_vec(outcome).map_or(0, |json| json.len());
+            bytes <= OUTCOMES_BYTES_MAX
+        };
+        outcomes = kitchen.feed().take(EXCHANGE_ITEMS_MAX).map(outcome).take_while(fits).collect();
     }
     let held = kitchen.orders().filter_map(|o| Some(Held { order: id(&o.id), assignment: o.assignment?.number }));
     ExchangeRequest {
