@@ -9,6 +9,7 @@ use brigade_types::ticket::are_same_items;
 
 use super::input::make_printable;
 use super::offers::blame_menus;
+use super::order::State;
 use super::placing::check_recipes;
 use super::routing::Wanted;
 use super::store::{self, AuditEntry, Connection, Error, OrderRow};
@@ -61,6 +62,17 @@ impl Backend {
         blame_menus(&wanted, &kitchens).map_or(Ok(()), Err)
     }
 
+    /// Carries out the request for an order that has no kitchen to ask. Returns the current order.
+    pub(super) async fn amend_waiting_order(&self, row: OrderRow) -> Result<OrderRow, Error> {
+        if row.amendment.requested.is_none() {
+            return Ok(row);
+        }
+        let (wall, id) = (self.now().wall, row.id);
+        let row = self.store().write(move |c| Box::pin(amend_waiting_in(c, id, wall))).await?;
+        self.signals().signal_order(row.id.as_str());
+        Ok(row)
+    }
+
     /// Asks the order's kitchen for these items. Returns the order, and the reason if the request is refused at once.
     pub(crate) async fn request_items(
         &self,
@@ -75,6 +87,18 @@ impl Backend {
         self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
         Ok((row, refusal))
     }
+}
+
+async fn amend_waiting_in(connection: &mut Connection, id: Id, wall: u64) -> Result<OrderRow, Error> {
+    let mut row = store::lock_order(connection, &id).await?.ok_or(Error::Contention)?;
+    if row.standing.state != State::Waiting {
+        return Ok(row);
+    }
+    let Some(items) = row.amendment.requested.take() else { return Ok(row) };
+    let before = std::mem::replace(&mut row.body.items, items);
+    row.amendment.placed.get_or_insert(before);
+    store::amend_order(connection, &mut row, "items changed while waiting".to_owned(), wall).await?;
+    Ok(row)
 }
 
 async fn request_in(

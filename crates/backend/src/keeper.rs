@@ -133,6 +133,7 @@ impl Backend {
     /// Assigns waiting orders to kitchens, oldest first.
     async fn assign_waiting_orders(&self) -> Result<(), Error> {
         for row in self.store().orders_in(State::Waiting, WAITING_MAX).await? {
+            let row = self.amend_waiting_order(row).await?;
             let is_fresh = self.now().wall.saturating_sub(row.changed_wall) < REOFFER_MS;
             let returned_by = row.returned_by.as_ref().filter(|_| is_fresh);
             let Ok(choice) = self.choose_again(&row, returned_by).await else { continue };

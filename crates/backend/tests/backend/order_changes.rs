@@ -106,4 +106,15 @@ both! {
         assert!(line.turn(0).await.changes.is_empty());
         assert_eq!(change(&["margherita"]).await, 409);
     }
+
+    async fn waiting_order_is_changed_without_kitchen(site: Site) {
+        let mut line = register(&site, "k1", &[]).await;
+        site.first.place("o1").await;
+        line.turn(0).await;
+        line.kitchen.report_progress(&id("o1"), Progress::Returned);
+        line.turn(0).await;
+        assert_eq!(put(&site, "o1/items", json!({ "items": ["funghi"] })).await.0, 202);
+        site.first.backend.round().await.unwrap();
+        assert_eq!(site.first.get("/v1/orders/o1").await["items"], json!(["funghi"]));
+    }
 }
