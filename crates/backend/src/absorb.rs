@@ -49,6 +49,9 @@ pub async fn absorb(
     let before = row.clone();
     let mut absorbed = Absorbed::unchanged(row);
     begin_series(&mut absorbed.row, request);
+    if absorbed.row.series != before.series {
+        absorbed.changed.extend(super::amendment::repeat_changes(connection, kitchen, wall).await?);
+    }
     skip_deleted_outcomes(&mut absorbed.row, request);
     absorb_outcomes(connection, &mut absorbed, &request.outcomes, wall).await?;
     absorb_report(&mut absorbed, request);

@@ -155,3 +155,22 @@ pub(super) async fn record_items(
     store::amend_order(connection, &mut row, what, wall).await?;
     Ok(true)
 }
+
+/// Requests the items of a kitchen's changed orders again, because its backup may predate the changes. Returns those orders.
+pub(super) async fn repeat_changes(connection: &mut Connection, kitchen: &Id, wall: u64) -> Result<Vec<Id>, Error> {
+    let mut open = store::list_open_orders(connection, kitchen).await?;
+    open.retain(|row| row.amendment.placed.is_some());
+    let mut repeated = Vec::new();
+    for listed in open {
+        let row = store::lock_order(connection, &listed.id).await?;
+        let Some(mut row) = row.filter(|row| row.standing.is_owned_by(kitchen, listed.standing.assignment)) else {
+            continue;
+        };
+        row.amendment.number += 1;
+        row.amendment.requested.get_or_insert_with(|| row.body.items.clone());
+        store::amend_order(connection, &mut row, format!("items requested again: {kitchen} was restored"), wall)
+            .await?;
+        repeated.push(row.id);
+    }
+    Ok(repeated)
+}

@@ -39,7 +39,8 @@ pub use kitchens::{
 };
 pub use logs::{Escalation, LogFilter, StoredLine, acknowledge, add_escalation, add_logs, prune_logs};
 pub use orders::{
-    Change, NewOrder, OrderFilter, OrderRow, amend_order, change_order, insert_order, lock_order, order_in,
+    Change, NewOrder, OrderFilter, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order,
+    order_in,
 };
 pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, token_in};
 pub use webhooks::{put_webhook, remove_webhook};

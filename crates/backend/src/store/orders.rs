@@ -113,10 +113,8 @@ impl Store {
 
     /// Returns the open orders of a kitchen, oldest first.
     pub async fn orders_of(&self, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
-        let sql = "SELECT * FROM orders WHERE kitchen = $1 AND state IN ('ASSIGNED', 'ACCEPTED', 'STARTING', 'IN_PROGRESS') \
-                   ORDER BY placed_wall, id";
-        let rows = sqlx::query(sql).bind(kitchen.as_str()).fetch_all(&self.read).await?;
-        rows.iter().map(order_of).collect()
+        let mut connection = self.read.acquire().await?;
+        list_open_orders(&mut connection, kitchen).await
     }
 
     /// Returns the oldest orders in a state.
@@ -167,6 +165,14 @@ impl Store {
 pub async fn order_in(connection: &mut AnyConnection, order: &Id) -> Result<Option<OrderRow>, Error> {
     let row = sqlx::query("SELECT * FROM orders WHERE id = $1").bind(order.as_str()).fetch_optional(connection).await?;
     row.as_ref().map(order_of).transpose()
+}
+
+/// Returns the open orders of a kitchen, oldest first.
+pub async fn list_open_orders(connection: &mut AnyConnection, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
+    let sql = "SELECT * FROM orders WHERE kitchen = $1 AND state IN ('ASSIGNED', 'ACCEPTED', 'STARTING', 'IN_PROGRESS') \
+               ORDER BY placed_wall, id";
+    let rows = sqlx::query(sql).bind(kitchen.as_str()).fetch_all(connection).await?;
+    rows.iter().map(order_of).collect()
 }
 
 /// Inserts an order. Returns false if its ID already exists.

@@ -117,4 +117,16 @@ both! {
         site.first.backend.round().await.unwrap();
         assert_eq!(site.first.get("/v1/orders/o1").await["items"], json!(["funghi"]));
     }
+
+    async fn confirmed_change_is_repeated_after_restore(site: Site) {
+        let mut line = register(&site, "k1", &[]).await;
+        site.first.place("o1").await;
+        put(&site, "o1/items", json!({ "items": ["funghi"] })).await;
+        line.turn(0).await;
+        answer_change(&mut line, 1, "funghi", None).await;
+        let mut request = line.kitchen.request();
+        request.series = id("restored");
+        let change = line.send(&request, 0).await.changes.remove(0);
+        assert_eq!(json!([change.number, change.items]), json!([2, ["funghi"]]));
+    }
 }
