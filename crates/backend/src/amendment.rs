@@ -17,6 +17,7 @@ use super::{Backend, PlaceError};
 
 /// Maximum number of requests for one order. Each one adds to its history.
 const REQUESTS_MAX: u64 = 200;
+const STALE: &str = "its items differ from previous_items, so read the order again";
 
 /// Record of the changes to an order's items.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +29,8 @@ pub struct Amendment {
     pub number: u64,
     /// Items of that request, until the kitchen has answered it.
     pub requested: Option<Vec<Item>>,
+    /// The lists of items that the request may replace. Empty if it is unconditional.
+    pub previous: Vec<Vec<Item>>,
     /// The kitchen's reason for refusing that request.
     pub refusal: Option<String>,
 }
@@ -37,7 +40,13 @@ impl OrderRow {
     pub(crate) fn find_pending_change(&self) -> Option<ItemChange> {
         let items = self.amendment.requested.clone().filter(|_| self.standing.state.is_open())?;
         let (assignment, number) = (self.standing.assignment, self.amendment.number);
-        Some(ItemChange { order: self.id.clone(), assignment, number, items })
+        Some(ItemChange {
+            order: self.id.clone(),
+            assignment,
+            number,
+            items,
+            previous: self.amendment.previous.clone(),
+        })
     }
 
     /// Returns the reason why the last request was not carried out.
@@ -95,9 +104,16 @@ async fn amend_waiting_in(connection: &mut Connection, id: Id, wall: u64) -> Res
         return Ok(row);
     }
     let Some(items) = row.amendment.requested.take() else { return Ok(row) };
-    let before = std::mem::replace(&mut row.body.items, items);
-    row.amendment.placed.get_or_insert(before);
-    store::amend_order(connection, &mut row, "items changed while waiting".to_owned(), wall).await?;
+    let previous = std::mem::take(&mut row.amendment.previous);
+    let what = if previous.is_empty() || previous.iter().any(|list| are_same_items(list, &row.body.items)) {
+        let before = std::mem::replace(&mut row.body.items, items);
+        row.amendment.placed.get_or_insert(before);
+        "items changed while waiting"
+    } else {
+        row.amendment.refusal = Some(STALE.to_owned());
+        "change of items refused"
+    };
+    store::amend_order(connection, &mut row, what.to_owned(), wall).await?;
     Ok(row)
 }
 
@@ -115,11 +131,14 @@ async fn request_in(
         None
     } else if !row.standing.state.is_open() || row.standing.cancel_requested {
         Some("it can no longer be changed, so place a new order")
-    } else if previous.is_some_and(|previous| !are_same_items(&previous, &current)) {
-        Some("its items differ from previous_items, so read the order again")
+    } else if previous.as_ref().is_some_and(|previous| !are_same_items(previous, &current)) {
+        Some(STALE)
     } else if row.amendment.number >= REQUESTS_MAX {
         Some("it has been changed too often, so place a new order")
     } else {
+        // If an earlier request is unanswered, the kitchen may or may not have carried it out.
+        row.amendment.previous = previous.map(|previous| vec![row.body.items.clone(), previous]).unwrap_or_default();
+        row.amendment.previous.dedup();
         row.amendment.number += 1;
         (row.amendment.requested, row.amendment.refusal) = (Some(items), None);
         store::amend_order(connection, &mut row, format!("other items requested by {}", entry.actor), wall).await?;
@@ -167,6 +186,7 @@ pub(super) async fn repeat_changes(connection: &mut Connection, kitchen: &Id, wa
             continue;
         };
         row.amendment.number += 1;
+        row.amendment.previous.clear();
         row.amendment.requested.get_or_insert_with(|| row.body.items.clone());
         store::amend_order(connection, &mut row, format!("items requested again: {kitchen} was restored"), wall)
             .await?;

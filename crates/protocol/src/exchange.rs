@@ -306,6 +306,9 @@ pub struct ItemChange {
     pub number: u64,
     /// The complete new list.
     pub items: Vec<Item>,
+    /// The order must have one of these lists of items. If there are none, the change is unconditional.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub previous: Vec<Vec<Item>>,
 }
 
 /// The items of an order after a change by the client or by staff.

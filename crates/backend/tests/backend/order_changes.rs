@@ -129,4 +129,11 @@ both! {
         let change = line.send(&request, 0).await.changes.remove(0);
         assert_eq!(json!([change.number, change.items]), json!([2, ["funghi"]]));
     }
+
+    async fn previous_items_reach_kitchen(site: Site) {
+        let mut line = register(&site, "k1", &[]).await;
+        site.first.place("o1").await;
+        put(&site, "o1/items", json!({ "items": ["funghi"], "previous_items": ["margherita"] })).await;
+        assert_eq!(json!(line.turn(0).await.changes[0].previous), json!([["margherita"]]));
+    }
 }

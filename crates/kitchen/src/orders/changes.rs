@@ -20,6 +20,7 @@ use crate::{
 pub const UNDO_MS: Millis = 10 * 60_000;
 /// Once this many items have been removed from an order, it takes no new ones. Removed items stay in the order's row.
 const REMOVED_MAX: usize = 200;
+const STALE: &str = "its items differ from previous_items, so read the order again";
 
 /// A requested change. Repeating it has no further effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +29,8 @@ pub enum OrderChange {
     /// Replaces the list of items. If `previous` is given, the order must currently have those items.
     Items { items: Vec<Item>, previous: Option<Vec<Item>> },
     /// Replaces the list of items for the main backend, and reports the result. `number` increases with each request.
-    BackendItems { assignment: u64, number: u64, items: Vec<Item> },
+    /// If `revision` is given, it must equal the result of `Order::count_edits`.
+    BackendItems { assignment: u64, number: u64, items: Vec<Item>, revision: Option<u64> },
     /// Removes one item, even if its pizza has been started or remade.
     CancelPizza { pizza: PizzaId },
     /// Makes a COLLECTED order READY again.
@@ -47,6 +49,11 @@ pub struct Changes {
 }
 
 impl Order {
+    /// Returns the number of additions and removals of items. The original items count, so it is never 0.
+    pub fn count_edits(&self) -> u64 {
+        (self.items.len() + 2 * self.changes.removed.len()) as u64
+    }
+
     /// Returns the position of a pizza's item in `items` and `pizzas`. The pizza may be of any generation.
     pub fn find_position(&self, pizza: PizzaId) -> Option<usize> {
         self.pizzas.iter().position(|current| current.item == pizza.item)
@@ -68,8 +75,8 @@ impl Kitchen {
         let order = self.known_order(id, archive).ok_or_else(|| Refusal::UnknownOrder { order: id.clone() })?;
         let reply = match change {
             OrderChange::Items { items, previous } => self.replace_items(&order, items, previous.as_deref()),
-            OrderChange::BackendItems { assignment, number, items } => {
-                return self.replace_items_for_backend(&order, *assignment, *number, items);
+            OrderChange::BackendItems { assignment, number, items, revision } => {
+                return self.replace_items_for_backend(&order, *assignment, *number, items, *revision);
             }
             OrderChange::CancelPizza { pizza } => self.cancel_pizza(&order, *pizza, archive),
             OrderChange::UndoCollection => return self.undo_collection(&order, archive),
@@ -86,11 +93,17 @@ impl Kitchen {
         assignment: u64,
         number: u64,
         items: &[Item],
+        revision: Option<u64>,
     ) -> Result<Reply, Refusal> {
         let is_new = order.is_assigned(assignment) && number > order.changes.answered;
         let Some(open) = self.orders.get_mut(&order.id).filter(|_| is_new) else { return Ok(Reply::Unchanged) };
         open.changes.answered = number;
-        let result = self.replace_items(order, items, None);
+        let is_stale = revision.is_some_and(|revision| revision != order.count_edits());
+        let result = if is_stale && !are_same_items(&order.items, items) {
+            Err(refuse(order, STALE))
+        } else {
+            self.replace_items(order, items, None)
+        };
         self.conclude_change(&order.id, result.as_ref().err());
         result
     }
@@ -112,7 +125,7 @@ impl Kitchen {
         }
         check_open(order)?;
         if previous.is_some_and(|previous| !are_same_items(previous, &order.items)) {
-            return Err(refuse(order, "its items differ from previous_items, so read the order again"));
+            return Err(refuse(order, STALE));
         }
         self.check_item_count(items)?;
         let (removed, added) = self.compare_items(order, items);

@@ -91,7 +91,10 @@ fn backend_gets_one_answer_for_each_request() {
     line.assign("o1", &["plain"], 1);
     for (assignment, number, item) in [(1, 1, "soup"), (1, 3, "seen"), (1, 3, "seen"), (1, 2, "plain"), (2, 4, "plain")]
     {
-        change(&mut line, OrderChange::BackendItems { assignment, number, items: vec![item.parse().unwrap()] });
+        change(
+            &mut line,
+            OrderChange::BackendItems { assignment, number, items: vec![item.parse().unwrap()], revision: None },
+        );
     }
     let answers = line.kitchen().feed().filter_map(|outcome| match &outcome.news {
         News::Items { items, answered, refusal, .. } => Some((*answered, items[0].recipe.as_str(), refusal.is_some())),
@@ -112,4 +115,15 @@ fn hand_out_can_be_undone_for_a_short_while() {
         change(&mut line, OrderChange::UndoCollection);
         assert_eq!(line.end_of("o1"), Some(status));
     }
+}
+
+#[test]
+fn stale_backend_change_does_not_revive_cancelled_pizza() {
+    let mut line = Line::bare();
+    line.assign("o1", &["plain"; 2], 1);
+    let revision = line.kitchen().orders().next().map(brigade_kitchen::Order::count_edits);
+    let pizza = line.pizza().id;
+    change(&mut line, OrderChange::CancelPizza { pizza });
+    let items = new_order("o1", &["plain", "plain", "seen"]).items;
+    assert!(is_too_late(&change(&mut line, OrderChange::BackendItems { assignment: 1, number: 1, items, revision })));
 }

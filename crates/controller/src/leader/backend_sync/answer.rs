@@ -185,10 +185,13 @@ fn supports_changes(kitchen: &Kitchen) -> bool {
 
 /// Returns None if the order is not here yet, or the request has been answered.
 fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
-    let ItemChange { order, assignment, number, items } = change.clone();
+    let ItemChange { order, assignment, number, items, previous } = change.clone();
     let order =
         kitchen.order(&order_id(&order)?).filter(|o| o.is_assigned(assignment) && o.changes.answered < number)?;
-    let change = brigade_kitchen::OrderChange::BackendItems { assignment, number, items };
+    // The lists could exceed the size of a log entry, so they are compared here. No order has revision 0.
+    let is_current = previous.iter().any(|list| brigade_kitchen::ticket::are_same_items(list, &order.items));
+    let revision = if is_current { Some(order.count_edits()) } else { (!previous.is_empty()).then_some(0) };
+    let change = brigade_kitchen::OrderChange::BackendItems { assignment, number, items, revision };
     supports_changes(kitchen).then(|| Command::ChangeOrder { order: order.id.clone(), change })
 }
 
