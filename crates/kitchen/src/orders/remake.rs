@@ -11,7 +11,7 @@ use crate::pizza::{PizzaState, Spoiled};
 use crate::placing::archived_order;
 use crate::refusal::Refusal;
 use crate::rows::Archive;
-use crate::{Kitchen, Reply};
+use crate::{Kitchen, Order, Reply};
 
 impl Kitchen {
     /// Discards a pizza that a person rejected. The ID includes the generation, so a repeated request does not remake the pizza
@@ -46,6 +46,9 @@ impl Kitchen {
         let is_same = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
         if let Some(order) = self.orders.values().find(|order| order.number == id.order) {
             let remade = order.discarded.iter().any(is_same);
+            if remade {
+                check_not_removed(order, id)?;
+            }
             return if remade { Ok(Reply::Unchanged) } else { Err(Refusal::UnknownPizza { pizza: id }) };
         }
         let name = archive.get(&archive_number_key(id.order)).and_then(|name| String::from_utf8(name).ok());
@@ -53,8 +56,11 @@ impl Kitchen {
             name.and_then(|name| OrderId::try_from(name).ok()).and_then(|order| archived_order(archive, &order));
         let Some(ended) = ended else { return Err(Refusal::UnknownPizza { pizza: id }) };
         let followed = ended.order.pizzas.iter().any(|p| p.item == id.item && p.generation > id.generation);
-        if ended.order.discarded.iter().any(is_same) && followed {
-            return Ok(Reply::Unchanged);
+        if ended.order.discarded.iter().any(is_same) {
+            check_not_removed(&ended.order, id)?;
+            if followed {
+                return Ok(Reply::Unchanged);
+            }
         }
         if !ended.order.pizzas.contains(&id) {
             return Err(Refusal::UnknownPizza { pizza: id });
@@ -72,4 +78,13 @@ impl Kitchen {
         let state = ended.order.status.as_str().to_owned();
         Err(Refusal::NothingToRemake { pizza: id, state, hint: hint.to_owned() })
     }
+}
+
+/// Refuses a pizza whose item has been removed. Before rules version 6, no order has such items.
+fn check_not_removed(order: &Order, pizza: PizzaId) -> Result<(), Refusal> {
+    if order.changes.removed.contains_key(&pizza.item) {
+        let hint = "it was removed from its order: order the item again".to_owned();
+        return Err(Refusal::NothingToRemake { pizza, state: "CANCELLED".to_owned(), hint });
+    }
+    Ok(())
 }

@@ -54,6 +54,8 @@ fn cancelled_pizza_is_recorded_and_rest_of_order_can_be_remade() {
         let pizza = line.pizza().id;
         assert_eq!(change(&mut line, OrderChange::CancelPizza { pizza }), Reply::Done);
         assert_eq!(change(&mut line, OrderChange::CancelPizza { pizza }), Reply::Unchanged);
+        let remake = line.request(Command::RemakePizza { pizza, actor: "ann".into(), reason: "torn".into() });
+        assert!(matches!(remake, Reply::Refused(Refusal::NothingToRemake { .. })));
         let is_asked = line.questions().iter().any(|i| i.question == Question::RemoveFromCounter { pizza });
         assert_eq!(is_asked, state == PizzaState::Packed);
         line.until_state(PizzaState::Baking);
