@@ -58,7 +58,9 @@ impl Kitchen {
 
     /// Returns the number of pizzas that can still be ordered, and the ingredient that limits it. None if there is no limit.
     pub fn count_pizzas_left<'a>(&self, uses: &'a Amounts, reserved: &Amounts) -> Option<(u64, &'a IngredientId)> {
-        let count = |id, amount| self.find_level(id)?.saturating_sub(amount_of(reserved, id)).checked_div(amount);
+        let count = |id, amount| {
+            self.find_usable_level(id, amount)?.saturating_sub(amount_of(reserved, id)).checked_div(amount)
+        };
         uses.iter().filter_map(|(id, amount)| Some((count(id, *amount)?, id))).min()
     }
 }

@@ -99,7 +99,7 @@ impl Kitchen {
         for id in tracked {
             let (level, portion) = (self.find_level(id).unwrap_or(0), self.find_portion(id));
             // Running preparations are ignored here, because a hopper's level may already reflect them.
-            if level < amount_of(&queued, id) {
+            if level < amount_of(&queued, id) || self.is_spread_thin(id) {
                 due.push(Refill { ingredient: id.clone(), device: None, urgency: Urgency::Short });
             } else {
                 let free = level.saturating_sub(amount_of(&reserved, id));
@@ -155,9 +155,10 @@ impl Kitchen {
 
     /// While an ingredient is short, returns the least urgent backend order that needs it and has not been started.
     fn find_order_to_return(&self, id: &IngredientId) -> Option<OrderId> {
-        self.find_level(id).filter(|level| *level < amount_of(&self.sum_queued(), id))?;
+        let is_short = self.find_level(id)? < amount_of(&self.sum_queued(), id);
         let pizzas = self.pizzas.demand().list().rev();
         let pizzas = pizzas.filter(|(at, _, uses)| *at <= self.meta.now + RESERVE_AHEAD_MS && uses.contains_key(id));
+        let pizzas = pizzas.filter(|(.., uses)| is_short || self.lacks_portion(id, amount_of(uses, id)));
         let mut orders = pizzas.filter_map(|(_, pizza, _)| self.orders.get(&self.pizzas.get(&pizza)?.order));
         orders.find(|order| order.is_returnable()).map(|order| order.id.clone())
     }

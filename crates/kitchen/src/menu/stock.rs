@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
-use super::demand::add_amounts;
+use super::demand::{add_amounts, amount_of};
 use crate::dish::{AMOUNT_MAX, Amounts, RESERVE_AHEAD_MS};
 use crate::ids::{DeliveryId, IngredientId};
 use crate::{Action, Device, Kitchen, Life, Pizza, PizzaId, PizzaState, Refusal, Standing};
@@ -85,15 +85,29 @@ impl Kitchen {
 
     /// Returns the amount in the kitchen, or None if it is unknown. The hoppers correct a count that is too low.
     pub(super) fn find_level(&self, id: &IngredientId) -> Option<u64> {
+        self.find_usable_level(id, 0)
+    }
+
+    /// Returns the level without the hoppers that hold less than `portion`, because a pizza is prepared by a single robot.
+    pub(super) fn find_usable_level(&self, id: &IngredientId, portion: u64) -> Option<u64> {
+        let count = |(_, level): (&Device, u64)| if level < portion { 0 } else { level };
         // A robot that is out of service can't use its hopper. If all are, the kitchen has an outage, not a shortage.
         let serves = |device: &Device| device.standing == Standing::Adopted && device.life != Life::Lost;
-        let usable = self
-            .list_hoppers(id)
-            .filter(|(device, _)| serves(device))
-            .map(|(_, level)| level)
-            .reduce(u64::saturating_add);
-        let in_hoppers = usable.or_else(|| self.list_hoppers(id).map(|(_, level)| level).reduce(u64::saturating_add));
+        let usable = self.list_hoppers(id).filter(|(device, _)| serves(device)).map(count).reduce(u64::saturating_add);
+        let in_hoppers = usable.or_else(|| self.list_hoppers(id).map(count).reduce(u64::saturating_add));
         self.stock.get(id).map(|stock| stock.level).max(in_hoppers)
+    }
+
+    /// Returns true if neither the counted stock nor any single hopper has this amount.
+    pub(super) fn lacks_portion(&self, id: &IngredientId, portion: u64) -> bool {
+        self.find_usable_level(id, portion).is_some_and(|level| level < portion)
+    }
+
+    /// Returns true if an ingredient is spread over several hoppers so thinly that a queued pizza can't be made.
+    pub(super) fn is_spread_thin(&self, id: &IngredientId) -> bool {
+        let due = self.pizzas.demand().list().take_while(|(at, ..)| *at <= self.meta.now + RESERVE_AHEAD_MS);
+        self.list_hoppers(id).count() > 1
+            && due.map(|(.., uses)| amount_of(uses, id)).max().is_some_and(|portion| self.lacks_portion(id, portion))
     }
 
     pub(super) fn list_preparations(&self) -> impl Iterator<Item = &Pizza> {

@@ -196,3 +196,17 @@ fn restore_keeps_options_and_repeats_warnings() {
     let restored = line.kitchen().clone().restored(2, 1_000_000).unwrap();
     assert_eq!((brigade_kitchen::invariants::check(&restored), restored.incidents().count()), (Ok(()), 1));
 }
+
+#[test]
+fn remainders_in_two_hoppers_do_not_make_a_pizza() {
+    let mut line = open_line();
+    hold(&mut line, true);
+    line.assign("remote", &["dish"], 1);
+    for id in ["b1", "b2"] {
+        line.device(id).hoppers = [("cheese".parse().unwrap(), 60)].into();
+    }
+    line.pass(1_000);
+    hold(&mut line, false);
+    line.until("the order is returned", |line| line.end_of("remote") == Some(OrderStatus::Returned));
+    assert!(is_sold_out(line.order("local", &["dish"])));
+}
