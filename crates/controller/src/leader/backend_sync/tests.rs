@@ -25,7 +25,8 @@ impl Scene {
 
     fn apply(&mut self, command: Command) {
         self.index += 1;
-        let of_client = matches!(command, Command::TakeCharge { .. } | Command::PutRecipe { .. });
+        let of_client =
+            matches!(command, Command::TakeCharge { .. } | Command::PutRecipe { .. } | Command::ChangeOrder { .. });
         let epoch = (!of_client).then(|| self.kitchen.epoch());
         let entry = Entry { at: 1_000 + self.index, wall: 1_700_000_000_000, epoch, asked: None, command };
         self.kitchen.apply(self.index, &entry, &InMemory::new());
@@ -121,4 +122,21 @@ fn plan_reports_invalid_configuration_as_error() {
     let fine: Vec<(&str, bool)> = plan.configuration.iter().map(|(name, c)| (name.as_str(), c.is_ok())).collect();
     assert_eq!(fine, [("recipe calzone", true), ("recipe wrong", false), ("settings", true)]);
     assert_eq!(plan.follow.and_then(|f| f.configuration).map(|c| c.version), Some(3));
+}
+
+#[test]
+fn request_with_large_outcomes_leaves_some_for_later() {
+    let mut scene = Scene::new();
+    scene.apply(Command::RaiseRules { to: brigade_kitchen::Rules::NEWEST });
+    let item = serde_json::json!({ "recipe": "margherita", "note": "x".repeat(500) });
+    let order = Assignment { items: vec![serde_json::from_value(item).unwrap(); 10], ..assignment("o1", 1) };
+    let items = order.items.clone();
+    scene.follow(plan(&scene.kitchen, &answer(vec![order]), 0));
+    for number in 1..=120 {
+        let change =
+            brigade_kitchen::OrderChange::BackendItems { assignment: 1, number, items: items.clone(), revision: None };
+        scene.apply(Command::ChangeOrder { order: "o1".parse().unwrap(), change });
+    }
+    let sent = of(&scene.kitchen, 2_000, RequestContent::Outcomes).outcomes.len();
+    assert!((1..scene.kitchen.feed().count()).contains(&sent));
 }
