@@ -14,8 +14,13 @@ const REVIEW_MS_MIN: Millis = 100;
 const REVIEW_MS_MAX: Millis = 60_000;
 /// Number of orders that a review considers, earliest first. Each one may need a forecast.
 const REVIEWED_MAX: usize = 8;
-/// An order is refused if it is expected to miss its time by more than this.
-const LATE_MS_MAX: Millis = 120_000;
+/// An order that misses its time by at most this much is punctual.
+pub(super) const LATE_MS_MAX: Millis = 120_000;
+/// Maximum distance between the median and the 95th percentile that is used for the start. Quotes allow for being overtaken, which
+/// rarely happens to an order that is due. Without this limit, the median order was ready three minutes early.
+const MARGIN_MS_MAX: Millis = 30_000;
+/// If orders are due together, the last one may be this late, so that the first one is less early.
+const SHARED_MS_MAX: Millis = 90_000;
 
 impl Kitchen {
     /// Returns the orders that are waiting for their time.
@@ -88,7 +93,10 @@ impl Kitchen {
     fn plan_scheduled_orders(&self) -> Vec<(Millis, OrderId)> {
         let bookings: Vec<Booking> = self.scheduled_orders().map(book).collect();
         let ends = booking::plan_ends(&bookings, self.compute_booking_rate(&[], self.line()));
-        let mut plan: Vec<_> = ends.into_iter().zip(self.scheduled_orders().map(|order| order.id.clone())).collect();
+        let share = |(end_at, order): (Millis, &Order)| {
+            (end_at + ((order.promised_at - end_at) / 2).min(SHARED_MS_MAX), order.id.clone())
+        };
+        let mut plan: Vec<_> = ends.into_iter().zip(self.scheduled_orders()).map(share).collect();
         plan.sort_unstable();
         plan
     }
@@ -100,10 +108,12 @@ impl Kitchen {
         // A forecast is expensive, so a generous estimate is used while the order is far away.
         let lead_ms = match self.ready_by_rate(&recipes).map(|ms| 4 * ms).filter(|ms| 2 * ms < left_ms) {
             Some(generous_ms) => generous_ms,
-            None => self.quote(&recipes, order.priority, Some(left_ms)).map_or(work_ms, |quote| quote.p95_ms),
+            None => self
+                .quote(&recipes, order.priority, Some(left_ms))
+                .map_or(work_ms, |quote| quote.p95_ms.min(quote.p50_ms + MARGIN_MS_MAX)),
         };
-        // The forecast jumps whenever another pizza is started. The margin and the frequent reviews allow for that.
-        match left_ms.saturating_sub(lead_ms + work_ms / 8) {
+        // The forecast jumps whenever another pizza is started. Reviews therefore become frequent near the start.
+        match left_ms.saturating_sub(lead_ms) {
             0 => 0,
             slack_ms => (slack_ms / 8).max(work_ms / 64).clamp(1, slack_ms),
         }

@@ -199,7 +199,8 @@ impl Kitchen {
         };
         self.meta.ended[slot] += 1;
         if status == OrderStatus::Ready {
-            self.meta.promises[usize::from(self.meta.now > order.promised_at)] += 1;
+            let tolerance_ms = order.ready_wall.map_or(0, |_| super::later::LATE_MS_MAX);
+            self.meta.promises[usize::from(self.meta.now > order.promised_at + tolerance_ms)] += 1;
         }
         self.announce_order(&order);
         let number_key = archive_number_key(order.number);
