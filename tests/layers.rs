@@ -110,7 +110,9 @@ fn state_machine_does_not_use_clocks_randomness_or_floats() {
         "std::net",
     ];
     let mut paths = Vec::new();
-    ["crates/kitchen/src", "crates/types/src"].iter().for_each(|dir| sources(&root().join(dir), &mut paths));
+    ["crates/kitchen/src", "crates/planner/src", "crates/types/src"]
+        .iter()
+        .for_each(|dir| sources(&root().join(dir), &mut paths));
     for path in paths {
         let text = fs::read_to_string(&path).expect("the source file is readable");
         let code: Vec<&str> = text.lines().filter(|l| !l.trim_start().starts_with("//")).collect();

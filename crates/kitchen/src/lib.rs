@@ -140,6 +140,12 @@ pub struct Meta {
     /// Number of completed orders, as `[on time, late]`.
     #[serde(default)]
     pub promises: [u64; 2],
+    /// Since rules version 6.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub calibration: schedule::outlook::Calibration,
+    /// Since rules version 6.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub reliability: devices::variation::Reliability,
     /// Times at which the most recent pizzas were packed, oldest first.
     #[serde(default)]
     pub packed_at: Vec<Millis>,
@@ -217,6 +223,7 @@ pub struct Kitchen {
     attempts: Attempts,
     devices: Devices,
     learned: Table<(Option<DeviceId>, Action), learned::Learned>,
+    outlook: Table<u8, schedule::outlook::Outlook>,
     outbox: Outbox,
     incidents: Incidents,
     escalations: Table<u64, Escalation>,
@@ -243,6 +250,7 @@ impl PartialEq for Kitchen {
             && self.attempts == other.attempts
             && self.devices == other.devices
             && self.learned == other.learned
+            && self.outlook == other.outlook
             && self.outbox == other.outbox
             && self.incidents == other.incidents
             && self.escalations == other.escalations
@@ -375,7 +383,7 @@ impl Kitchen {
     /// Returns the site's settings.
     pub fn settings(&self) -> &Settings {
         static DEFAULT: std::sync::OnceLock<Settings> = std::sync::OnceLock::new();
-        self.settings.get(&0).unwrap_or_else(|| DEFAULT.get_or_init(Settings::default))
+        self.settings.get(&0).unwrap_or_else(|| DEFAULT.get_or_init(|| Settings::default().under(Rules::FIRST)))
     }
 
     fn event(&mut self, event: Event) {

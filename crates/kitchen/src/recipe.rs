@@ -180,8 +180,18 @@ pub enum NMinusOne {
     /// If any one robot is lost, the others can still empty the ovens in time. They may put pizzas on a shelf.
     Shelf,
     /// If any one robot is lost, the others can still empty the ovens in time and finish each pizza.
-    #[default]
     Strict,
+    /// Robots are assumed to fail at their observed rate, and `burn_price` determines the reserve. Since rules version 6.
+    #[default]
+    Priced,
+}
+
+/// Default for `burn_price`. Stored settings omit this value, so it must never change.
+pub const BURN_PRICE: u32 = 10;
+pub const BURN_PRICE_MAX: u32 = 1_000;
+
+fn is_default_price(price: &u32) -> bool {
+    *price == BURN_PRICE
 }
 
 /// A site's settings. All times are in milliseconds.
@@ -215,6 +225,9 @@ pub struct Settings {
     pub uncertain_ms: Millis,
     /// Policy for tolerating the loss of an after-oven robot.
     pub n_minus_one: NMinusOne,
+    /// Output that the kitchen gives up to avoid one burnt pizza, in pizzas. Since rules version 6.
+    #[serde(skip_serializing_if = "is_default_price")]
+    pub burn_price: u32,
     /// Number of slots on each shelf available to the after-oven robots.
     pub shelves: BTreeMap<DeviceId, u8>,
     /// Reordering window. To keep the ovens busy, a pizza may overtake one that is due up to this much earlier.
@@ -253,7 +266,8 @@ impl Default for Settings {
             stuck_grace_ms: 5_000,
             verdict_wait_ms: 10_000,
             uncertain_ms: 30_000,
-            n_minus_one: NMinusOne::Strict,
+            n_minus_one: NMinusOne::Priced,
+            burn_price: BURN_PRICE,
             shelves: BTreeMap::new(),
             overtake_ms: 300_000,
             promise_ms: 1_800_000,
@@ -274,16 +288,26 @@ pub const KEPT_MIN: u32 = 100;
 impl Settings {
     /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
+        if self.n_minus_one == NMinusOne::Priced || self.burn_price != BURN_PRICE {
+            return Rules::FUTURES;
+        }
         let keeps_all = self.archive_orders_max == 0 && self.food_safety_records_max == 0;
         if keeps_all { Rules::FIRST } else { Rules::RETENTION }
     }
 
-    /// Returns a copy with any settings that `rules` does not support reset to their defaults.
+    /// Returns a copy with any settings that `rules` does not support reset to the defaults of that version.
     pub fn under(&self, rules: Rules) -> Self {
-        if self.since() <= rules {
-            return self.clone();
+        let mut settings = self.clone();
+        if rules < Rules::FUTURES {
+            settings.burn_price = BURN_PRICE;
+            if self.n_minus_one == NMinusOne::Priced {
+                settings.n_minus_one = NMinusOne::Strict;
+            }
         }
-        Self { archive_orders_max: 0, food_safety_records_max: 0, ..self.clone() }
+        if rules < Rules::RETENTION {
+            (settings.archive_orders_max, settings.food_safety_records_max) = (0, 0);
+        }
+        settings
     }
 
     /// Rejects the settings if one of their values is out of range.
@@ -299,6 +323,7 @@ impl Settings {
             ("stuck_grace_ms", self.stuck_grace_ms, 600_000),
             ("verdict_wait_ms", self.verdict_wait_ms, 600_000),
             ("uncertain_ms", self.uncertain_ms, SPAN_MS_MAX),
+            ("burn_price", u64::from(self.burn_price), u64::from(BURN_PRICE_MAX)),
             ("overtake_ms", self.overtake_ms, 24 * 3_600_000),
             ("promise_ms", self.promise_ms, 24 * 3_600_000),
             ("admit_late_ms", self.admit_late_ms, 30 * 24 * 3_600_000),

@@ -50,6 +50,8 @@ impl Rules {
     pub const ORDER_CHANGES: Self = Self(6);
     /// Status changes are queued for webhooks (`webhooks`).
     pub const WEBHOOKS: Self = Self(6);
+    /// Loads and preparations follow a stored plan and sampled futures (`schedule::outlook`).
+    pub const FUTURES: Self = Self(6);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(6);
 }

@@ -207,7 +207,7 @@ pub async fn show(
     Id(id): Id<OrderId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<OrderView>, Problem> {
-    api.find(&caller, query.consistency, &id, OrderView::open, OrderView::archived).await
+    api.find(&caller, query.consistency, &id, OrderView::forecast, OrderView::archived).await
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.

@@ -9,6 +9,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tracing::warn;
 
+use brigade_kitchen::recipe::NMinusOne;
 use brigade_kitchen::{ClusterId, Command, Kitchen, Recipe, Reply, Rules, Settings};
 
 use super::rules;
@@ -17,6 +18,9 @@ use super::tenure::Shared;
 /// How long to wait for the replicas to report their supported rules versions. Applies only if a new kitchen's settings
 /// need a newer version.
 const RULES_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The same wait if only the default policy needs a newer version. `strict` is a safe substitute until then.
+const POLICY_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The part of the initial setup that waits for a newer rules version.
 #[derive(Default)]
@@ -38,16 +42,18 @@ pub(super) async fn set_up_kitchen(shared: &Shared) -> Deferred {
         return Deferred::default();
     }
     let wanted = &shared.options.settings;
-    let needed = missing.iter().map(Recipe::since).fold(wanted.since(), Rules::max);
-    if is_bare && needed > shared.node.with_kitchen(Kitchen::rules) {
+    let needed_by_settings = Settings { n_minus_one: NMinusOne::Strict, ..wanted.clone() }.since();
+    let needed = missing.iter().map(Recipe::since).fold(needed_by_settings, Rules::max);
+    if is_bare {
         let _ = timeout(RULES_TIMEOUT, rules::raise_version_to(shared, needed)).await;
+        let _ = timeout(POLICY_TIMEOUT, rules::raise_version_to(shared, wanted.since())).await;
     }
     let settings = wanted.under(shared.node.with_kitchen(Kitchen::rules));
     let deferred = (settings != *wanted).then(|| wanted.clone());
-    if deferred.is_some() {
+    if needed_by_settings > shared.node.with_kitchen(Kitchen::rules) {
         warn!(
             "Some configured settings need rules version {}, which some replicas do not support yet. They take effect as soon as all replicas support it",
-            wanted.since()
+            needed_by_settings
         );
     }
     let rules = shared.node.with_kitchen(Kitchen::rules);
@@ -73,8 +79,7 @@ fn is_missing(kitchen: &Kitchen, recipe: &Recipe) -> bool {
 /// Applies the cluster ID, the maximum baking time, and any settings that were waiting for the rules version now in use. Called when a
 /// tenure begins and each time the rules version is raised.
 pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Deferred) {
-    let (rules, present, ceiling) =
-        shared.node.with_kitchen(|k| (k.rules(), k.settings().clone(), k.meta().bake_ms_max));
+    let (rules, ceiling) = shared.node.with_kitchen(|k| (k.rules(), k.meta().bake_ms_max));
     if rules >= Rules::CLUSTER_ID {
         identify_cluster(shared).await;
     }
@@ -87,9 +92,11 @@ pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Defe
             propose_setup(shared, Command::PutRecipe { recipe }).await;
         }
     }
-    let Some(settings) = deferred.settings.take_if(|settings| settings.since() <= rules) else { return };
+    let Some(settings) = deferred.settings.as_ref().map(|settings| settings.under(rules)) else { return };
+    deferred.settings.take_if(|wanted| *wanted == settings);
+    let present = shared.node.with_kitchen(|k| k.settings().clone());
     // Don't overwrite changes that an operator has made in the meantime.
-    if present == settings.under(Rules::FIRST) {
+    if present != settings && present == settings.under(present.since()) {
         propose_setup(shared, Command::Configure { settings }).await;
     }
 }

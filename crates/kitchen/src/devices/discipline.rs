@@ -44,6 +44,7 @@ impl Kitchen {
         let failures = device.failures.len() as u32;
         let was_trial = device.recovery == Recovery::Trial;
         let free = device.quarantine.is_none();
+        self.learn_reliability(id, 0, 1);
         self.event(Event::DeviceFailed { device: id.clone(), what: what.to_owned() });
         if free && (failures >= most || was_trial) {
             self.quarantine(id, if was_trial { "it failed its trial task" } else { "too many failures" });

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::variation::Variation;
 use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::vocabulary::Action;
 use crate::{Attempt, Kitchen};
@@ -31,12 +32,15 @@ pub struct Pace {
     pub mean: u32,
     /// Mean absolute deviation.
     pub deviation: u32,
+    /// Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub variation: Variation,
 }
 
 /// The initial estimate is the recipe time, ±3%.
 impl Default for Pace {
     fn default() -> Self {
-        Self { seen: 0, mean: 1_000, deviation: 20 }
+        Self { seen: 0, mean: 1_000, deviation: 20, variation: Variation::default() }
     }
 }
 
@@ -84,8 +88,14 @@ impl Learned {
         self.overall.learn(permille);
         let Some(recipe) = recipe else { return };
         if self.recipes.contains_key(recipe) || self.recipes.len() < RECIPES_MAX {
-            let new = Pace { seen: 0, ..self.overall };
+            let new = Pace { seen: 0, variation: Variation::default(), ..self.overall };
             self.recipes.entry(recipe.clone()).or_insert(new).learn(permille);
+        }
+    }
+
+    fn learn_variation(&mut self, recipe: Option<&RecipeId>, permille: u32) {
+        for pace in recipe.and_then(|id| self.recipes.get_mut(id)).into_iter().chain([&mut self.overall]) {
+            pace.variation.learn(permille, pace.mean);
         }
     }
 
@@ -106,14 +116,21 @@ impl Kitchen {
         let permille = (took_ms * 1_000 / attempt.typ_ms).clamp(u64::from(PACE_MIN), u64::from(PACE_MAX)) as u32;
         let recipe = self.pizzas.get(&attempt.id.task.pizza).map(|p| p.recipe.clone());
         let action = attempt.id.task.job.action();
+        self.learn_reliability(&attempt.device, took_ms, 0);
         // A new device is expected to be as fast as the others.
         let others = self.learned.get(&(None, action)).map_or(Pace::default(), |l| l.overall);
         for device in [Some(attempt.device.clone()), None] {
             let key = (device, action);
             let before = self.learned.get(&key);
-            let new = || Learned { overall: Pace { seen: 0, ..others }, recipes: BTreeMap::new() };
+            let new = || Learned {
+                overall: Pace { seen: 0, variation: Variation::default(), ..others },
+                recipes: BTreeMap::new(),
+            };
             let mut learned = before.cloned().unwrap_or_else(new);
             learned.learn(recipe.as_ref(), permille);
+            if self.plans_with_futures() {
+                learned.learn_variation(recipe.as_ref(), permille);
+            }
             if before != Some(&learned) {
                 self.learned.insert(key, learned);
             }

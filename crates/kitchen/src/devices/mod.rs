@@ -10,6 +10,7 @@ mod discipline;
 pub mod learned;
 mod liveness;
 mod reports;
+pub mod variation;
 
 use crate::DeviceId;
 use crate::pizza::Place;

@@ -84,7 +84,7 @@ impl Kitchen {
     }
 
     /// Returns the amount in the kitchen, or None if it is unknown. The hoppers correct a count that is too low.
-    pub(super) fn find_level(&self, id: &IngredientId) -> Option<u64> {
+    pub(crate) fn find_level(&self, id: &IngredientId) -> Option<u64> {
         self.find_usable_level(id, 0)
     }
 
@@ -110,7 +110,7 @@ impl Kitchen {
             && due.map(|(.., uses)| amount_of(uses, id)).max().is_some_and(|portion| self.lacks_portion(id, portion))
     }
 
-    pub(super) fn list_preparations(&self) -> impl Iterator<Item = &Pizza> {
+    pub(crate) fn list_preparations(&self) -> impl Iterator<Item = &Pizza> {
         self.active_pizzas().filter(|pizza| pizza.state == PizzaState::Prepping)
     }
 

@@ -135,6 +135,9 @@ pub struct Order {
     pub placed_wall: u64,
     /// Promised completion time, in kitchen time.
     pub promised_at: Millis,
+    /// 95th percentile of the completion time, as quoted on arrival. Only sampled orders have it. Since rules version 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub quoted_p95_at: Option<Millis>,
     /// Kitchen time when the order was closed.
     pub ended_at: Option<Millis>,
     /// Wall-clock time when the order was closed, for display.

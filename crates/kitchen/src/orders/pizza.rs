@@ -309,7 +309,7 @@ pub struct Pizza {
     pub is_scheduled: bool,
     /// Priority, inherited from the order.
     pub priority: i8,
-    /// Total processing time, excluding waits. Taken from the recipe when the order was placed.
+    /// Head start in the queue: the recipe's processing time. 0 since rules version 6, which keeps an order's pizzas adjacent.
     pub work_ms: Millis,
     /// Kitchen time when the dough goes stale.
     pub stale_at: Option<Millis>,

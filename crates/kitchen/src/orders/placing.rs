@@ -33,6 +33,7 @@ impl Kitchen {
     pub(crate) fn add_order(&mut self, new: &NewOrder, assignment: Option<Assignment>, placed_by: Option<String>) {
         let now = self.meta.now;
         let mut order = self.new_order(new, assignment, placed_by);
+        order.quoted_p95_at = self.sample_quote(&order);
         let mut pizzas = Vec::with_capacity(new.items.len());
         for (n, item) in new.items.iter().enumerate() {
             let id = PizzaId { order: order.number, item: n as u16, generation: 0 };
@@ -70,6 +71,7 @@ impl Kitchen {
             placed_at: now,
             placed_wall: self.meta.wall,
             promised_at: now + self.compute_due_in_ms(new),
+            quoted_p95_at: None,
             ended_at: None,
             ended_wall: None,
             reason: None,
@@ -201,6 +203,7 @@ impl Kitchen {
         if status == OrderStatus::Ready {
             let tolerance_ms = order.ready_wall.map_or(0, |_| super::later::LATE_MS_MAX);
             self.meta.promises[usize::from(self.meta.now > order.promised_at + tolerance_ms)] += 1;
+            self.meta.calibration.learn(&order, self.meta.now);
         }
         self.announce_order(&order);
         let number_key = archive_number_key(order.number);

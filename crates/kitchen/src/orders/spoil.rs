@@ -12,6 +12,9 @@ const PACKED_RECENT: usize = 16;
 
 impl Kitchen {
     pub(super) fn add_pizza(&mut self, mut pizza: Pizza) {
+        if self.plans_with_futures() {
+            pizza.work_ms = 0;
+        }
         (pizza.uses, pizza.allergens) = self.find_contents(&pizza);
         self.meta.open_pizzas += u32::from(pizza.is_open());
         let waiting = self.waiting_of(&pizza);

@@ -20,11 +20,11 @@ pub struct Explanation {
     pub changes_in_ms: Option<Millis>,
 }
 
-fn why(reason: &'static str, text: String, changes_in_ms: Option<Millis>) -> Explanation {
+pub(super) fn why(reason: &'static str, text: String, changes_in_ms: Option<Millis>) -> Explanation {
     Explanation { reason, text, changes_in_ms }
 }
 
-fn seconds(ms: Millis) -> String {
+pub(super) fn seconds(ms: Millis) -> String {
     format!("{}.{} s", ms / 1_000, ms % 1_000 / 100)
 }
 
@@ -142,6 +142,9 @@ impl Kitchen {
         let Some(lane) = self.devices.get(id).and_then(Device::free_lane) else {
             return why("lane-taken", "its lane is occupied".to_owned(), None);
         };
+        if let Some(why) = self.explain_planned_prep() {
+            return why;
+        }
         match self.next_choice(&plan, &waiting, &[Place { device: id.clone(), lane }]) {
             Some(choice) => {
                 let recipe = self.pizzas.get(&choice.pizza).map_or("", |p| p.recipe.as_str());
@@ -217,6 +220,9 @@ impl Kitchen {
                         None,
                     );
                 }
+                if let Some(why) = self.explain_planned_start(pizza) {
+                    return why;
+                }
                 let first = self.pizzas.queue().first().is_some_and(|k| k.2 == id);
                 let text = if first { "will be started next" } else { "is queued behind more urgent pizzas" };
                 why("queued", format!("{id} {text}"), None)
@@ -288,6 +294,9 @@ impl Kitchen {
         let waits: Option<Vec<Explanation>> = ovens.map(|oven| self.explain_entry(oven)).collect();
         if let Some(wait) = waits.into_iter().flatten().min_by_key(|wait| wait.changes_in_ms.unwrap_or(Millis::MAX)) {
             return Explanation { text: format!("{id} is waiting: {}", wait.text), ..wait };
+        }
+        if let Some(why) = self.explain_planned_load(pizza) {
+            return why;
         }
         let slot = plan.next_slot(|slot| slot.suits(recipe));
         let recipe = &*adapt_recipe(recipe, slot.and_then(|slot| plan.slots[slot].belt));

@@ -1,5 +1,7 @@
 //! Estimates how long a new order would take. Computing such a quote does not change the state.
 //!
+//! Since rules version 6, quotes come from `outlook`. The rest of this comment describes earlier versions.
+//!
 //! The forecast schedules one pizza after another: those in progress, those ahead in the queue, and then those of the new order.
 //! It does so twice: with the mean times of all devices, and with the 90th percentile of their times. For pizzas far ahead in the
 //! queue, it uses only the total work.
@@ -34,6 +36,9 @@ impl Kitchen {
     pub fn quote(&self, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
         let recipes: Vec<&Recipe> = items.iter().map(|id| self.recipes.get(id)).collect::<Option<_>>()?;
         let promised_at = self.meta.now + promise_ms.unwrap_or(self.settings().promise_ms);
+        if self.plans_with_futures() {
+            return self.quote_from_futures(&recipes, priority, promised_at);
+        }
         let last = recipes.iter().map(|r| key(priority, promised_at, r)).max()?;
         let ahead: Vec<&Pizza> =
             self.waiting_keys().into_iter().take_while(|k| *k < last).filter_map(|k| self.pizzas.get(&k.2)).collect();

@@ -10,7 +10,7 @@ use crate::{Action, Device, Kitchen};
 use super::plan::{Pacing, Plan, Robot, Slot, Span, margin};
 
 /// Assumed time until an unexpected object is removed from a slot, in milliseconds.
-const CLEARING_MS: Millis = 60_000;
+pub(super) const CLEARING_MS: Millis = 60_000;
 
 impl Kitchen {
     /// Returns a plan in which every device runs at its mean speed.

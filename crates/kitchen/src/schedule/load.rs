@@ -15,12 +15,12 @@ use super::conveyor::adapt_recipe;
 use super::plan::{PassageRequest, Plan};
 
 /// A pizza that can go into an oven now, with its reservations.
-struct Entry {
-    pizza: Pizza,
-    recipe: Recipe,
-    slot: Place,
-    exit: Exit,
-    bake_end: Millis,
+pub(super) struct Entry {
+    pub pizza: Pizza,
+    pub recipe: Recipe,
+    pub slot: Place,
+    pub exit: Exit,
+    pub bake_end: Millis,
 }
 
 impl Kitchen {
@@ -87,7 +87,7 @@ impl Kitchen {
     }
 
     /// Returns the prepared pizzas that can be loaded, most urgent first.
-    fn ready_to_load(&mut self) -> Vec<Pizza> {
+    pub(super) fn ready_to_load(&mut self) -> Vec<Pizza> {
         let mut ready = self.in_state(PizzaState::Prepped);
         ready.retain(|pizza| {
             let is_ready = pizza.place().is_some_and(|gripper| self.lane_is_ready(gripper, pizza.id));
@@ -154,7 +154,7 @@ impl Kitchen {
         true
     }
 
-    fn reserve(&mut self, entry: Entry) {
+    pub(super) fn reserve(&mut self, entry: Entry) {
         let Entry { pizza, recipe, slot, exit, bake_end } = entry;
         let params = Params {
             ms: recipe.bake_ms,

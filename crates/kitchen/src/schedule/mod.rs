@@ -5,6 +5,7 @@
 //! and the most urgent waiting ones, so its cost does not depend on the length of the queue.
 //!
 //! Files:
+//! - `outlook`: the plan for loads and preparations. Before rules version 6, the next three files made these decisions.
 //! - `line`: when slots and robots become free
 //! - `plan`: how a pizza would pass through an oven and its exit
 //! - `choose`: which pizza has the lowest cost
@@ -25,6 +26,7 @@ pub mod limit;
 mod line;
 mod load;
 mod off_limits;
+pub mod outlook;
 mod plan;
 mod prep;
 mod shelve;
@@ -72,8 +74,12 @@ impl Kitchen {
             self.unload_baked();
             self.fetch_shelved();
             // The remaining slots and robots are used for new work, starting with prepared pizzas.
-            self.reserve_slots();
-            self.begin_preps();
+            if self.plans_with_futures() {
+                self.follow_outlook();
+            } else {
+                self.reserve_slots();
+                self.begin_preps();
+            }
             // Announce upcoming orders to the backend only after this run has started all the orders it can.
             self.announce_starts();
             // Use idle robots to clear lanes, and self-test devices that are returning to service.

@@ -11,7 +11,7 @@ use crate::pizza::Exit;
 use crate::recipe::{Gate, Recipe};
 
 /// Usual time to inspect a pizza between `unload` and `finish`, in milliseconds.
-const VERDICT_MS: Millis = 200;
+pub(super) const VERDICT_MS: Millis = 200;
 
 /// Start and end of a period in which a robot is busy.
 pub(super) type Span = (Millis, Millis);

@@ -92,14 +92,19 @@ impl Kitchen {
         }
     }
 
-    /// Returns the pizzas that can be started next: the most urgent one, and those that are allowed to overtake it.
-    pub(super) fn prep_candidates(&self) -> Vec<&Pizza> {
+    /// Returns the queued pizzas that are allowed to start, most urgent first.
+    pub(super) fn list_startable(&self) -> impl Iterator<Item = &Pizza> {
         let may_begin = self
             .pizzas
             .queue()
             .iter()
             .filter(|(_, _, id)| self.lease_allows(*id) && self.has_oven_for(*id) && self.has_ingredients(*id));
-        let waiting: Vec<&Pizza> = may_begin.take(LOOK_AHEAD).filter_map(|(_, _, id)| self.pizzas.get(id)).collect();
+        may_begin.filter_map(|(_, _, id)| self.pizzas.get(id))
+    }
+
+    /// Returns the pizzas that can be started next: the most urgent one, and those that are allowed to overtake it.
+    pub(super) fn prep_candidates(&self) -> Vec<&Pizza> {
+        let waiting: Vec<&Pizza> = self.list_startable().take(LOOK_AHEAD).collect();
         let Some(first) = waiting.first().copied() else { return waiting };
         let latest = first.promised_at + self.settings().overtake_ms;
         waiting.into_iter().filter(|p| p.priority == first.priority && p.promised_at <= latest).collect()
@@ -161,11 +166,11 @@ impl Kitchen {
         Some(free_at.saturating_sub(plan.now + p90_ms + AHEAD_MS)).filter(|ms| *ms > 0)
     }
 
-    fn is_begun(&self, pizza: &Pizza) -> bool {
+    pub(super) fn is_begun(&self, pizza: &Pizza) -> bool {
         self.orders.get(&pizza.order).is_some_and(|o| o.status == OrderStatus::InProgress)
     }
 
-    fn begin_prep(&mut self, id: PizzaId, robot: Place) {
+    pub(super) fn begin_prep(&mut self, id: PizzaId, robot: Place) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let Some(recipe) = self.recipes.get(&pizza.recipe) else { return };
         // Another pizza of the same plan may have taken the last portion.

@@ -26,6 +26,9 @@ impl Kitchen {
 
     /// Returns true if shelving this pizza instead of finishing it would keep another one from burning.
     fn saves_another(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
+        if self.plans_with_futures() {
+            return self.should_shelve(robot, recipe);
+        }
         let now = self.meta.now;
         let finish_ms = self.pace(robot, Action::Finish, &recipe.id).p90_ms(recipe.finish_ms);
         let waits_for_it = |p: &Pizza| {
@@ -50,7 +53,11 @@ impl Kitchen {
             let idle = |d: &Device| {
                 let able = self.may_begin(d) && d.facts.can(Action::Unload) && d.facts.can(Action::Finish);
                 let lane = able.then(|| d.free_lane()).flatten()?;
-                let needed = self.is_needed_elsewhere(&d.id, &pizza, &recipe);
+                let needed = if self.plans_with_futures() {
+                    !self.may_fetch(&d.id, &recipe)
+                } else {
+                    self.is_needed_elsewhere(&d.id, &pizza, &recipe)
+                };
                 (!needed).then(|| Place { device: d.id.clone(), lane })
             };
             let Some(gripper) = self.devices.values().find_map(idle) else { return };

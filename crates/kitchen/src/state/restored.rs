@@ -51,6 +51,7 @@ impl Kitchen {
     fn forget_work(&mut self) {
         self.attempts.clear();
         self.outbox.clear();
+        self.outlook.clear();
         self.incidents.clear();
         self.refills.clear();
         self.devices.forget_work();

@@ -84,6 +84,7 @@ enum RowKey {
     Attempt,
     Device,
     Learned,
+    Outlook,
     Outbox,
     Incident,
     Escalation,
@@ -95,7 +96,7 @@ enum RowKey {
 }
 
 impl RowKey {
-    const ALL: [Self; 20] = [
+    const ALL: [Self; 21] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -108,6 +109,7 @@ impl RowKey {
         Self::Attempt,
         Self::Device,
         Self::Learned,
+        Self::Outlook,
         Self::Outbox,
         Self::Incident,
         Self::Escalation,
@@ -132,6 +134,7 @@ impl RowKey {
             Self::Attempt => b'a',
             Self::Device => b'd',
             Self::Learned => b'l',
+            Self::Outlook => b'k',
             Self::Outbox => b'x',
             Self::Incident => b'i',
             Self::Escalation => b'e',
@@ -203,6 +206,7 @@ macro_rules! each_table {
         $do!(Attempt, attempts);
         $do!(Device, devices);
         $do!(Learned, learned);
+        $do!(Outlook, outlook);
         $do!(Outbox, outbox);
         $do!(Incident, incidents);
         $do!(Escalation, escalations);

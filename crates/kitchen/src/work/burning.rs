@@ -31,6 +31,11 @@ fn margin_ms(window_ms: Millis) -> Millis {
     (window_ms / 10).min(1_000)
 }
 
+/// Returns how long after the planned end of a bake the kitchen waits for the oven's report.
+pub(crate) fn compute_report_grace_ms(bake_ms: Millis) -> Millis {
+    bake_ms / 100 + END_REPORT_MS
+}
+
 impl Kitchen {
     /// Returns true under rules version 3 and later, which discard food when in doubt.
     pub(crate) fn errs_on_the_safe_side(&self) -> bool {
@@ -89,7 +94,7 @@ impl Kitchen {
     /// Returns the deadline for the oven to report the end of a bake. After that, the kitchen assumes that the bake has ended.
     pub(super) fn bake_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         let bake = self.attempts.latest(pizza.id, Job::Bake);
-        let grace_ms = bake.map_or(0, |bake| bake.typ_ms / 100 + END_REPORT_MS);
+        let grace_ms = bake.map_or(0, |bake| compute_report_grace_ms(bake.typ_ms));
         pizza.bake_end.map(|end| end + if self.bakes_unseen(pizza) { 0 } else { grace_ms })
     }
 

@@ -4,7 +4,7 @@
 //! how the pizza continues.
 
 pub mod attempt;
-mod burning;
+pub(crate) mod burning;
 mod deadline;
 pub mod disputes;
 mod doubt;

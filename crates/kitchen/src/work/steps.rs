@@ -185,11 +185,19 @@ impl Kitchen {
             Outcome::Succeeded(_) if self.left_too_late(id, attempt) => self.discard(id, Spoiled::Burnt, true),
             Outcome::Succeeded(_) => self.unloaded(attempt, gripper),
             _ if self.holds(&gripper, id) && self.left_too_late(id, attempt) => self.discard(id, Spoiled::Burnt, true),
+            Outcome::Vanished(_) if self.is_stranded(&gripper, id) => self.discard(id, Spoiled::Lost, true),
             _ if self.holds(&gripper, id) => self.unloaded(attempt, gripper),
             Outcome::NotStarted(_) => self.leave_in_oven(id),
             Outcome::Failed(_) | Outcome::Vanished(_) if still_inside => self.leave_in_oven(id),
             Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, Spoiled::Dropped, true),
         }
+    }
+
+    /// Returns true if a robot fell silent after it had picked up the pizza. The order must not wait for its return. Since rules
+    /// version 6.
+    fn is_stranded(&self, gripper: &Place, id: PizzaId) -> bool {
+        let is_gone = self.devices.get(&gripper.device).is_some_and(|d| matches!(d.life, Life::Lost | Life::Stuck));
+        self.plans_with_futures() && is_gone && self.holds(gripper, id)
     }
 
     fn unloaded(&mut self, unload: &Attempt, gripper: Place) {

@@ -115,7 +115,7 @@ impl Line {
         for (id, gate) in [("plain", Gate::None), ("seen", Gate::Wanted), ("strict", Gate::Required)] {
             line.request(Command::PutRecipe { recipe: quick(id, gate) });
         }
-        line.configure(|s| s.quarantine_ms = 5_000);
+        line.configure(|s| *s = Settings { quarantine_ms: 5_000, ..Settings::default().under(rules) });
         line
     }
 

@@ -23,6 +23,7 @@ mod order_changes;
 mod order_identity;
 mod orders;
 mod orders_for_later;
+mod outlook;
 mod persons;
 mod planning;
 mod properties;

@@ -175,7 +175,8 @@ impl Simulation {
         self.elect(None);
         let leader = self.raft.leader.expect("all nodes are connected");
         let speed = self.speed;
-        let n_minus_one = [NMinusOne::Off, NMinusOne::Shelf, NMinusOne::Strict][self.chance.below(3)];
+        let n_minus_one =
+            [NMinusOne::Off, NMinusOne::Shelf, NMinusOne::Strict, NMinusOne::Priced][self.chance.below(4)];
         let shelf = self.chance.happens(5_000).then(|| ("shelf1".parse().expect("a valid ID"), 2));
         let shelves = shelf.into_iter().collect();
         let settings = Settings { quarantine_ms: 20_000, n_minus_one, shelves, ..Settings::default() };

@@ -260,6 +260,8 @@ pub struct StatisticsView {
     pub orders_ended: EndedView,
     /// Number of orders completed on time and late.
     pub promises: PromisesView,
+    /// Number of orders that were ready by the 95th percentile quoted on their arrival, and later. At most one order per second is counted.
+    pub quotes: PromisesView,
     /// Number of pizzas packed.
     pub pizzas_packed: u64,
     /// Number of pizzas discarded.
@@ -308,6 +310,7 @@ impl StatisticsView {
             orders_open: kitchen.active_orders().count(),
             orders_ended: EndedView { ready, cancelled, failed, returned },
             promises: PromisesView { kept: meta.promises[0], broken: meta.promises[1] },
+            quotes: PromisesView { kept: meta.calibration.kept, broken: meta.calibration.missed },
             pizzas_packed: meta.packed,
             pizzas_discarded: meta.discarded,
             pizzas_open: meta.open_pizzas,

@@ -62,6 +62,12 @@ pub struct OrderView {
     /// Milliseconds until the promised time. Negative if the order is late. Present only while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promised_in_ms: Option<i64>,
+    /// Expected completion time (median; RFC 3339, UTC). Present only in `GET /v1/orders/{id}`, while the kitchen can work on the order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ready_at_p50: Option<String>,
+    /// 95th percentile of the completion time (RFC 3339, UTC). Present together with `ready_at_p50`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ready_at_p95: Option<String>,
     /// Time when the order was closed (RFC 3339, UTC). Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<String>,
@@ -104,6 +110,14 @@ impl OrderView {
         view
     }
 
+    /// Builds the view of an open order with its forecast, which is too expensive for lists.
+    pub fn forecast(order: &Order, kitchen: &Kitchen, now: Millis) -> Self {
+        let wall = |ms: Millis| wall_of(now.max(kitchen.now() + ms), order.placed_at, order.placed_wall);
+        let (ready_at_p50, ready_at_p95) =
+            kitchen.forecast_order(&order.id).map(|quote| (wall(quote.p50_ms), wall(quote.p95_ms))).unzip();
+        Self { ready_at_p50, ready_at_p95, ..Self::open(order, kitchen, now) }
+    }
+
     /// Builds the view of a closed order from the archive.
     pub fn archived(archived: &ArchivedOrder) -> Self {
         let order = &archived.order;
@@ -137,6 +151,8 @@ impl OrderView {
             reference: order.ticket.reference.clone(),
             promised_in_ms: None,
             ended_at: ended_at(order),
+            ready_at_p50: None,
+            ready_at_p95: None,
             took_ms: None,
             late_ms: None,
             reason: order.reason.clone(),

@@ -208,9 +208,13 @@ fn shelves() -> Schema {
     shelves.max_properties(Some(8)).description(Some(what)).into()
 }
 
+fn get_default_burn_price() -> u32 {
+    brigade_kitchen::recipe::BURN_PRICE
+}
+
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
-        /// The kitchen's settings. A write must contain all of them.
+        /// The kitchen's settings. A write must contain all of them, except `burn_price`.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         pub struct SettingsBody { $($(#[$about])* pub $name: $type,)* }
@@ -272,9 +276,15 @@ settings! {
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     uncertain_ms: Millis,
     /// Capacity that the kitchen reserves in case an after-oven robot fails. `off`: none. `shelf`: all pizzas can still be taken out of the ovens in
-    /// time, and put on a shelf if necessary. `strict`: they can also be packed.
+    /// time, and put on a shelf if necessary. `strict`: they can also be packed. `priced`: as much as `burn_price` justifies at the
+    /// observed failure rate. `priced` requires version 6 of the replicated rules.
     #[schema(value_type = NMinusOneWord)]
     n_minus_one: NMinusOne,
+    /// Output that the kitchen gives up to avoid one burnt pizza, in pizzas. `shelf` and `strict` use the maximum instead. Values other than the
+    /// default require version 6 of the replicated rules.
+    #[serde(default = "get_default_burn_price")]
+    #[schema(minimum = 1, maximum = 1_000)]
+    burn_price: u32,
     /// Number of slots (1 to 16) on each shelf where after-oven robots can put down pizzas. At most 8 shelves.
     #[schema(schema_with = shelves)]
     shelves: BTreeMap<DeviceId, u8>,

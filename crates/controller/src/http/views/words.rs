@@ -82,7 +82,7 @@ words! {
     /// Kind of incident.
     QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell" "refill";
     /// Capacity reserved in case a robot fails: none (off), enough to take all pizzas out of the ovens (shelf), or also enough to pack them (strict).
-    NMinusOneWord: "off" "shelf" "strict";
+    NMinusOneWord: "off" "shelf" "strict" "priced";
     /// Role of a replica in the Raft cluster.
     RoleWord: "learner" "follower" "candidate" "leader" "stopped";
     /// Why a replica can't be in charge: a witness never can, and a replica in maintenance can't until maintenance ends.

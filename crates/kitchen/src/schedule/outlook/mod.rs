@@ -1,0 +1,212 @@
+//! Starts loads and preparations as the `planner` crate decides, and stores its plan. Since rules version 6.
+//!
+//! The plan is replicated state, so a new leader continues with it. It is only advice: each decision checks it against the state.
+//!
+//! Files:
+//! - `survey`, `stations`, `times`: translate pizzas, devices and recipes for the planner
+//! - `quotes`: forecasts, and their calibration
+//! - `reasons`: explanations from the stored plan
+//! - `shelf`: whether a robot has time to finish a pizza
+
+mod quotes;
+mod reasons;
+mod shelf;
+mod stations;
+mod survey;
+mod times;
+
+use brigade_planner::{Decision, Load, Ms, decide, mix};
+use serde::{Deserialize, Serialize};
+
+use crate::pizza::Exit;
+use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, Rules};
+
+use super::conveyor::adapt_recipe;
+use super::load::Entry;
+use super::{LOOK_AHEAD, queue_key};
+pub use quotes::Calibration;
+use reasons::Reason;
+use survey::Survey;
+
+/// Number of queued pizzas in a plan. Half as many are added to complete the last order.
+const PLANNED: usize = 20;
+/// Limits for the effort of one decision, in bookings.
+const EFFORT_MIN: u64 = 200;
+const EFFORT_MAX: u64 = 5_000;
+/// The search earns one booking every `EFFORT_MS`, and can save up this many. A burst of entries therefore can't slow down the log.
+const EFFORT_SAVED_MAX: u64 = 4 * EFFORT_MAX;
+const EFFORT_MS: Millis = 2;
+
+/// The stored plan.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Outlook {
+    steps: Vec<PlannedStep>,
+    /// Hash of the situation after the last decision. The next one is due when it changes, or at `review_at`.
+    situation: u64,
+    review_at: Option<Millis>,
+    /// Time at which the effort spent so far will have been earned.
+    effort_earned_at: Millis,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct PlannedStep {
+    pizza: PizzaId,
+    /// Start of the pizza's next task.
+    at: Millis,
+    reason: Reason,
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    hold_until: Millis,
+    /// Number of less urgent pizzas that were started first.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    overtaken: i64,
+}
+
+impl Kitchen {
+    pub(crate) fn plans_with_futures(&self) -> bool {
+        self.rules() >= Rules::FUTURES
+    }
+
+    /// Starts the loads and preparations that are due.
+    pub(super) fn follow_outlook(&mut self) {
+        let ready: Vec<PizzaId> = self.ready_to_load().iter().map(|pizza| pizza.id).collect();
+        if !self.can_bake_and_finish() || (self.pizzas.queue().is_empty() && !self.has_pizza_in_gripper()) {
+            return self.outlook.clear();
+        }
+        let is_current = |outlook: &Outlook| {
+            outlook.review_at.is_none_or(|at| at > self.meta.now) && outlook.situation == self.hash_situation(&ready)
+        };
+        if !self.outlook.get(&0).is_some_and(is_current) {
+            self.renew_outlook(&ready);
+        }
+        if let Some(at) = self.outlook.get(&0).and_then(|outlook| outlook.review_at) {
+            self.replan_in(at - self.meta.now);
+        }
+        if !ready.is_empty() {
+            self.replan_after_spacing();
+        }
+    }
+
+    fn has_pizza_in_gripper(&self) -> bool {
+        self.pizzas.active().values().any(|state| matches!(state, PizzaState::Prepping | PizzaState::Prepped))
+    }
+
+    fn renew_outlook(&mut self, ready: &[PizzaId]) {
+        let (now, queued) = (self.meta.now, self.list_next_pizzas());
+        let mut survey = Survey::new(self, ready);
+        queued.iter().for_each(|pizza| survey.add_queued(pizza));
+        survey.line.has_backlog =
+            self.pizzas.queue().iter().len() + self.pizzas.unannounced().iter().len() > queued.len();
+        let owed = self.outlook.get(&0).map_or(0, |outlook| outlook.effort_earned_at.saturating_sub(now) / EFFORT_MS);
+        let effort = EFFORT_SAVED_MAX.saturating_sub(owed).clamp(EFFORT_MIN, EFFORT_MAX);
+        let plan = survey.recall_plan();
+        let decision = decide(std::mem::take(&mut survey.line), plan, effort, mix(self.meta.index, now));
+
+        let steps = self.list_steps(&survey, &decision);
+        let entries: Vec<Entry> = decision.loads.iter().filter_map(|load| self.build_entry(&survey, load)).collect();
+        let preps: Vec<_> =
+            decision.preps.iter().map(|(job, n)| (survey.jobs[*job].id, survey.grippers[*n].clone())).collect();
+        entries.into_iter().for_each(|entry| self.reserve(entry));
+        preps.iter().for_each(|(pizza, gripper)| self.begin_prep(*pizza, gripper.clone()));
+
+        // A preparation does not start if another one has just taken its ingredients.
+        let is_outdated = preps.iter().any(|(pizza, _)| !self.pizzas.active().contains_key(pizza));
+        let review_at = is_outdated.then_some(now).or(decision.review_at.map(|ms| self.resolve_time(ms)));
+        let effort_earned_at = now + (owed + decision.effort).min(EFFORT_SAVED_MAX) * EFFORT_MS;
+        self.outlook.insert(0, Outlook { steps, situation: self.hash_situation(ready), review_at, effort_earned_at });
+    }
+
+    /// Returns the most urgent pizzas that can be started.
+    fn list_next_pizzas(&self) -> Vec<&Pizza> {
+        let count = PLANNED.max(self.meta.status.prep.up as usize).min(LOOK_AHEAD);
+        let mut waiting = self.list_startable();
+        let mut next: Vec<&Pizza> = waiting.by_ref().take(count).collect();
+        let last = next.last().map(|pizza| pizza.id.order);
+        next.extend(waiting.by_ref().take(PLANNED / 2).take_while(|pizza| Some(pizza.id.order) == last));
+        // A belt that suits none of these pizzas would stand idle.
+        for oven in self.devices.values().filter(|d| d.facts.can(Action::Bake) && d.is_up()) {
+            let suits = |pizza: &&Pizza| self.recipes.get(&pizza.recipe).is_some_and(|r| self.may_bake(oven, r));
+            if next.len() >= count && !next.iter().any(suits) {
+                next.extend(self.list_startable().take(LOOK_AHEAD).filter(suits).take(2));
+                next.sort_by_key(|pizza| queue_key(pizza));
+            }
+        }
+        self.ration_ingredients(&mut next);
+        next
+    }
+
+    /// Removes the pizzas that could take the last portions from more urgent ones.
+    fn ration_ingredients(&self, pizzas: &mut Vec<&Pizza>) {
+        let mut claimed = std::collections::BTreeMap::new();
+        pizzas.retain(|pizza| {
+            pizza.uses.iter().all(|(id, amount)| {
+                let is_first = !claimed.contains_key(id);
+                let sum_in_use = || self.list_preparations().filter_map(|other| other.uses.get(id)).sum::<u64>();
+                let total = claimed.entry(id.clone()).or_insert_with(sum_in_use);
+                *total += amount;
+                is_first || self.find_level(id).is_none_or(|level| *total <= level)
+            })
+        });
+    }
+
+    /// Hashes everything that can allow or prevent a start. Most reports change none of it.
+    fn hash_situation(&self, ready: &[PizzaId]) -> u64 {
+        let hash_id = |id: PizzaId| mix(id.order, u64::from(id.item) << 16 | u64::from(id.generation));
+        let active = self.pizzas.active().iter().map(|(id, state)| {
+            mix(hash_id(*id), 2 * *state as u64 + u64::from(*state == PizzaState::Prepped && ready.contains(id)))
+        });
+        let queued = self.list_next_pizzas().into_iter().map(|pizza| hash_id(pizza.id));
+        let devices = self.devices.values().filter(|d| d.facts.kind != crate::DeviceKind::Camera).map(|d| {
+            let flags = [d.is_up(), self.may_begin(d), d.keeps_refusing(), self.find_entry_wait(d).is_none()];
+            d.lanes
+                .values()
+                .map(|lane| lane.is_free())
+                .chain(flags)
+                .map(u64::from)
+                .chain(d.hoppers.values().copied())
+                .fold(0, mix)
+        });
+        active.chain(queued).chain(devices).fold(0, mix)
+    }
+
+    fn list_steps(&self, survey: &Survey<'_>, decision: &Decision) -> Vec<PlannedStep> {
+        let steps = decision.plan.iter().map(|(step, at, wait)| {
+            let pizza = survey.jobs[step.job].id;
+            let overtakes = |job: usize| job > step.job && survey.jobs[job].id.order != pizza.order;
+            let overtaken = decision.preps.iter().filter(|(job, _)| overtakes(*job)).count() as i64;
+            PlannedStep {
+                pizza,
+                at: self.resolve_time(*at),
+                reason: (*wait).into(),
+                hold_until: if step.hold_until > 0 { self.resolve_time(step.hold_until) } else { 0 },
+                overtaken: overtaken + self.find_planned_step(pizza).map_or(0, |before| before.overtaken),
+            }
+        });
+        steps.collect()
+    }
+
+    fn build_entry(&self, survey: &Survey<'_>, load: &Load) -> Option<Entry> {
+        let (pizza, slot) = (survey.jobs[load.job].clone(), survey.slots[load.slot].clone());
+        let recipe = adapt_recipe(self.recipes.get(&pizza.recipe)?, self.conveyor(&slot.device)).into_owned();
+        let (from, until) = (self.resolve_time(load.exit_from), self.resolve_time(load.exit_until));
+        let exit = Exit { device: survey.robots[load.robot].device.id.clone(), from, until };
+        Some(Entry { pizza, recipe, slot, exit, bake_end: self.resolve_time(load.bake_end) })
+    }
+
+    fn list_planned_steps(&self) -> &[PlannedStep] {
+        self.outlook.get(&0).map_or(&[], |outlook| &outlook.steps)
+    }
+
+    fn find_planned_step(&self, pizza: PizzaId) -> Option<&PlannedStep> {
+        self.list_planned_steps().iter().find(|step| step.pizza == pizza)
+    }
+
+    /// Converts a time of the planner to kitchen time.
+    fn resolve_time(&self, ms: Ms) -> Millis {
+        self.meta.now.saturating_add_signed(ms)
+    }
+
+    /// Converts kitchen time to a time of the planner.
+    fn measure_until(&self, at: Millis) -> Ms {
+        at as Ms - self.meta.now as Ms
+    }
+}

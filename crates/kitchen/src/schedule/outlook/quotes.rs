@@ -1,0 +1,139 @@
+//! Forecasts when orders will be ready, and compares the forecasts with the results.
+//!
+//! The futures contain neither long outages nor orders that have yet to arrive. A learned margin covers these: it grows with each
+//! order that misses its 95th percentile, and shrinks with each one that meets it.
+
+use brigade_planner as planner;
+use serde::{Deserialize, Serialize};
+
+use crate::schedule::forecast::Quote;
+use crate::schedule::{LOOK_AHEAD, QueueKey, queue_key};
+use crate::{Kitchen, Millis, Order, OrderId, PizzaId, PizzaState, Recipe};
+
+use super::survey::{Survey, average_work};
+
+/// At most one order in this period is quoted on arrival, so that a burst of orders does not slow down the log.
+const SAMPLING_MS: Millis = 1_000;
+/// The margin, in thousandths of the median.
+const MARGIN_INITIAL: i64 = 140;
+const MARGIN_MIN: i64 = 10;
+const MARGIN_MAX: i64 = 1_000;
+/// These steps are in balance if 96.5% of the orders are in time.
+const MARGIN_UP: i64 = 84;
+const MARGIN_DOWN: i64 = 3;
+/// Number of orders over which the share of remakes is averaged.
+const REMAKE_WINDOW: usize = 32;
+
+/// How well the forecasts have matched the results.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Calibration {
+    /// Orders that were ready by the 95th percentile that was quoted on their arrival.
+    pub kept: u64,
+    /// Orders that were ready later.
+    pub missed: u64,
+    /// Difference from `MARGIN_INITIAL`.
+    margin: i64,
+    remake_ppm: usize,
+    next_sample_at: Millis,
+}
+
+impl Calibration {
+    pub(super) fn remake_permille(&self) -> usize {
+        self.remake_ppm / 1_000
+    }
+
+    /// Remakes are an early sign of outages, so they raise the margin before orders are late.
+    fn compute_margin(&self) -> i64 {
+        MARGIN_INITIAL + self.margin + 6 * self.remake_permille() as i64
+    }
+
+    pub(crate) fn learn(&mut self, order: &Order, ready_at: Millis) {
+        let Some(is_kept) = order.quoted_p95_at.map(|at| ready_at <= at) else { return };
+        *(if is_kept { &mut self.kept } else { &mut self.missed }) += 1;
+        let margin = MARGIN_INITIAL + self.margin + if is_kept { -MARGIN_DOWN } else { MARGIN_UP };
+        self.margin = margin.clamp(MARGIN_MIN, MARGIN_MAX) - MARGIN_INITIAL;
+        let remade = order.discarded.iter().filter(|pizza| pizza.reason != crate::Spoiled::Cancelled).count();
+        let ppm = 1_000_000 * remade / (remade + order.pizzas.len()).max(1);
+        self.remake_ppm = (self.remake_ppm * (REMAKE_WINDOW - 1) + ppm) / REMAKE_WINDOW;
+    }
+}
+
+impl Kitchen {
+    /// Returns the quoted 95th percentile for an order that is about to be added, if the order is part of the sample.
+    pub(crate) fn sample_quote(&mut self, order: &Order) -> Option<Millis> {
+        let now = self.meta.now;
+        if !self.plans_with_futures() || order.is_scheduled || now < self.meta.calibration.next_sample_at {
+            return None;
+        }
+        self.meta.calibration.next_sample_at = now + SAMPLING_MS;
+        Some(
+            now + self
+                .quote(
+                    &crate::item::list_recipes(&order.items),
+                    order.priority,
+                    Some(order.promised_at.saturating_sub(now)),
+                )?
+                .p95_ms,
+        )
+    }
+
+    pub(in crate::schedule) fn quote_from_futures(
+        &self,
+        recipes: &[&Recipe],
+        priority: i8,
+        promised_at: Millis,
+    ) -> Option<Quote> {
+        let last = (-i16::from(priority), promised_at as i64, PizzaId { order: u64::MAX, item: 0, generation: 0 });
+        let mut survey = Survey::new(self, &self.ids_in(&[PizzaState::Prepped]));
+        let ahead = self.add_pizzas_ahead(&mut survey, last);
+        let order = (!recipes.is_empty()).then_some(survey.line.orders.len())?;
+        survey.line.orders.push(planner::Order {
+            due: self.rank_order(priority, promised_at),
+            target: self.measure_until(promised_at),
+            size: recipes.len() as i64,
+            work_ms: average_work(recipes.iter().copied()),
+            packed_at: Vec::new(),
+        });
+        let mut recipes = recipes.to_vec();
+        recipes.sort_by_key(|recipe| std::cmp::Reverse(recipe.work_ms()));
+        for recipe in recipes {
+            let recipe = survey.index_recipe(recipe, survey.loaders.iter().map(|robot| robot.device.is_up()).collect());
+            survey.line.jobs.push(planner::Job { recipe, order, ..Default::default() });
+        }
+        self.run_forecast(&survey, order, ahead)
+    }
+
+    /// Returns the time until an open order is ready. Returns None if it is waiting for a person, a device or its release.
+    pub fn forecast_order(&self, id: &OrderId) -> Option<Quote> {
+        let pizzas =
+            || self.orders.get(id).into_iter().flat_map(|order| &order.pizzas).filter_map(|id| self.pizzas.get(id));
+        let first = pizzas().next().filter(|pizza| self.plans_with_futures() && !pizza.is_scheduled)?;
+        let mut survey = Survey::new(self, &self.ids_in(&[PizzaState::Prepped]));
+        let queued: Vec<_> = pizzas().filter(|pizza| pizza.state == PizzaState::Queued).collect();
+        let ahead =
+            queued.iter().map(|pizza| queue_key(pizza)).min().map_or(0, |key| self.add_pizzas_ahead(&mut survey, key));
+        let expected = survey.jobs.len() + queued.len();
+        queued.iter().filter(|pizza| pizza.parked.is_none()).for_each(|pizza| survey.add_queued(pizza));
+        let order = survey.index_order(first);
+        let is_planned = survey.jobs.len() == expected && pizzas().all(|pizza| pizza.incident.is_none());
+        self.run_forecast(&survey, order, ahead).filter(|_| is_planned)
+    }
+
+    /// Adds the waiting pizzas before `last`, or an even sample of them. Returns their total number.
+    fn add_pizzas_ahead<'k>(&'k self, survey: &mut Survey<'k>, last: QueueKey) -> usize {
+        let queues = [self.pizzas.queue().iter(), self.pizzas.announced().iter(), self.pizzas.unannounced().iter()];
+        let keys: Vec<&QueueKey> = queues.into_iter().flat_map(|keys| keys.take_while(|key| **key < last)).collect();
+        let count = keys.len().min(LOOK_AHEAD);
+        // Runs of neighbours keep the sample from matching a repeating pattern of recipes.
+        let sample = (0..count).map(|n| keys[n / 8 * 8 * keys.len() / count + n % 8]);
+        sample.filter_map(|key| self.pizzas.get(&key.2)).for_each(|pizza| survey.add_queued(pizza));
+        keys.len()
+    }
+
+    fn run_forecast(&self, survey: &Survey<'_>, order: usize, pizzas_ahead: usize) -> Option<Quote> {
+        let forecast =
+            planner::forecast(&survey.line, &survey.recall_plan(), order, pizzas_ahead.saturating_sub(LOOK_AHEAD))?;
+        let margin_ms = forecast.p50 * self.meta.calibration.compute_margin() / 1_000;
+        Some(Quote { p50_ms: forecast.p50 as Millis, p95_ms: (forecast.p95 + margin_ms) as Millis, pizzas_ahead })
+    }
+}

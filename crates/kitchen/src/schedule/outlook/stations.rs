@@ -1,0 +1,77 @@
+//! Adds the working devices to a survey. A lane is free at time 0 only if a task may start there now.
+
+use brigade_planner::{Belt, Gripper, Ms, Slot, Time};
+
+use crate::device::LaneState;
+use crate::schedule::conveyor::EntryWait;
+use crate::schedule::line::CLEARING_MS;
+use crate::{Action, Content, Device, Place};
+
+use super::survey::Survey;
+use super::times::Station;
+
+/// Assumed wait for a device that is up, but can't be given work now.
+const RETURN_MS: Ms = 5_000;
+
+impl<'k> Survey<'k> {
+    pub(super) fn add_device(&mut self, device: &'k Device) {
+        let kitchen = self.kitchen;
+        if device.facts.can(Action::Prep) {
+            self.add_grippers(device);
+        }
+        if device.facts.can(Action::Bake) && device.is_up() && !kitchen.carries_stray(device) {
+            self.add_oven(device);
+        }
+        if kitchen.may_take_exits(device) {
+            self.robots.push(Station::new(kitchen, device, Action::Finish, Some(Action::Unload)));
+            self.line.robots.push(Time::default());
+        }
+    }
+
+    /// Includes robots that are being drained, because they still load their pizzas.
+    fn add_grippers(&mut self, robot: &'k Device) {
+        for (lane, state) in robot.lanes.iter().filter(|(_, state)| robot.is_up() || !state.is_free()) {
+            self.line.grippers.push(Gripper { free_at: self.estimate_wait(robot, state) });
+            self.grippers.push(Place { device: robot.id.clone(), lane: *lane });
+            self.loaders.push(Station::new(self.kitchen, robot, Action::Prep, Some(Action::Load)));
+        }
+    }
+
+    fn add_oven(&mut self, oven: &'k Device) {
+        let usable = oven.lanes.iter().filter(|(_, state)| state.blocked.is_none());
+        let mut lanes: Vec<_> = usable.map(|(lane, state)| (self.estimate_wait(oven, state), *lane)).collect();
+        let belt =
+            oven.facts.conveyor.map(|belt| Belt { spacing_ms: belt.spacing_ms as Ms, lanes: lanes.len() as i64 });
+        if let Some(belt) = belt {
+            let entry_at = match self.kitchen.find_entry_wait(oven) {
+                None => 0,
+                Some(EntryWait::Spacing(ms)) => ms as Ms,
+                Some(EntryWait::Loading | EntryWait::Stray) => 1 + belt.spacing_ms,
+            };
+            lanes = lanes.iter().min().map(|(at, lane)| (entry_at.max(*at), *lane)).into_iter().collect();
+        }
+        for (free_at, lane) in lanes {
+            self.line.slots.push(Slot { oven: self.ovens.len(), free_at, belt });
+            self.slots.push(Place { device: oven.id.clone(), lane });
+        }
+        self.ovens.push(Station::new(self.kitchen, oven, Action::Bake, None));
+    }
+
+    /// Returns the minimum time until a lane is free. The pizzas that use it postpone this time later.
+    fn estimate_wait(&self, device: &Device, lane: &LaneState) -> Ms {
+        let is_known = |content| matches!(content, Content::Pizza(id) if self.kitchen.pizzas.contains(&id));
+        let needs_person = lane.blocked.is_some() || self.kitchen.zone_held(&device.facts.zone);
+        if needs_person || !lane.content.is_none_or(is_known) {
+            return if needs_person || lane.busy.is_empty() { CLEARING_MS as Ms } else { RETURN_MS };
+        }
+        if !self.kitchen.may_begin(device) {
+            return RETURN_MS;
+        }
+        let bake_end = lane
+            .busy
+            .iter()
+            .filter(|_| device.facts.conveyor.is_some())
+            .find_map(|attempt| self.kitchen.pizzas.get(&attempt.task.pizza)?.bake_end);
+        bake_end.map_or(0, |at| self.kitchen.measure_until(at)).max(Ms::from(!lane.is_free()))
+    }
+}

@@ -1,0 +1,257 @@
+//! Translates the kitchen's state into the planner's input, and remembers what each index stands for.
+
+use brigade_planner::{self as planner, Bake, Line, Ms, Risk, Stay, Step, Time};
+
+use crate::recipe::{BURN_PRICE_MAX, NMinusOne};
+use crate::{Action, Job, Kitchen, Pizza, PizzaId, PizzaState, Place, Recipe};
+
+use super::times::Station;
+
+/// One level of priority outweighs any difference between promised times.
+const PRIORITY_MS: Ms = 1 << 50;
+
+/// Each list is parallel to one in `line` or in its recipes.
+pub(super) struct Survey<'k> {
+    pub kitchen: &'k Kitchen,
+    pub line: Line,
+    pub grippers: Vec<Place>,
+    pub loaders: Vec<Station<'k>>,
+    pub slots: Vec<Place>,
+    pub ovens: Vec<Station<'k>>,
+    pub robots: Vec<Station<'k>>,
+    pub jobs: Vec<&'k Pizza>,
+    /// Each recipe, with the grippers that may be used for it.
+    recipes: Vec<(&'k Recipe, Vec<bool>)>,
+    /// Order numbers.
+    orders: Vec<u64>,
+}
+
+impl<'k> Survey<'k> {
+    /// Surveys the devices and the pizzas in progress. Only the pizzas in `ready` can be loaded now.
+    pub fn new(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
+        let line =
+            Line { overtake_ms: kitchen.settings().overtake_ms as Ms, risk: kitchen.assess_risk(), ..Line::default() };
+        let (grippers, loaders, slots, ovens, robots, jobs, recipes, orders) = Default::default();
+        let mut survey = Self { kitchen, line, grippers, loaders, slots, ovens, robots, jobs, recipes, orders };
+        kitchen.devices.values().for_each(|device| survey.add_device(device));
+        for pizza in kitchen.active_pizzas() {
+            survey.add_active(pizza, ready.contains(&pizza.id));
+        }
+        survey
+    }
+
+    /// Returns None if the pizza can't be planned.
+    fn add_active(&mut self, pizza: &'k Pizza, is_ready: bool) -> Option<()> {
+        let recipe = self.kitchen.recipes.get(&pizza.recipe)?;
+        match pizza.state {
+            PizzaState::Prepping | PizzaState::Prepped => self.add_held(pizza, recipe, is_ready),
+            PizzaState::Loading | PizzaState::Baking | PizzaState::Baked => self.add_stay(pizza, recipe),
+            PizzaState::Shelved if self.kitchen.attempts.latest(pizza.id, Job::Fetch).is_none() => {
+                let shelved = (self.index_recipe(recipe, Vec::new()), self.index_order(pizza));
+                self.line.shelved.push(shelved);
+                Some(())
+            }
+            PizzaState::Unloading | PizzaState::Unloaded | PizzaState::Shelved | PizzaState::Finishing => {
+                self.add_leaving(pizza, recipe)
+            }
+            PizzaState::Queued | PizzaState::Finished | PizzaState::Packed | PizzaState::Uncertain => None,
+        }
+    }
+
+    fn add_held(&mut self, pizza: &'k Pizza, recipe: &'k Recipe, is_ready: bool) -> Option<()> {
+        let gripper = find_place(&self.grippers, pizza.place())?;
+        let elapsed = -self.kitchen.measure_until(pizza.since);
+        let remaining = self.loaders[gripper].estimate_prep(recipe).time.deduct(elapsed).mean;
+        // The longer a prepared pizza has been held up, the longer that is expected to continue.
+        let ready_at =
+            if pizza.state == PizzaState::Prepping { remaining } else { Ms::from(!is_ready) * (1 + elapsed) };
+        let stale_at = pizza.stale_at.map(|at| self.kitchen.measure_until(at));
+        let allowed =
+            self.loaders.iter().enumerate().map(|(n, loader)| n == gripper || loader.device.is_up()).collect();
+        // This time applies only if no oven suits the pizza.
+        self.line.grippers[gripper].free_at = recipe.stale_ms as Ms;
+        self.add_job(
+            pizza,
+            recipe,
+            allowed,
+            planner::Job { gripper: Some(gripper), ready_at, stale_at, ..Default::default() },
+        );
+        Some(())
+    }
+
+    /// Adds a queued pizza. It avoids the robots that have failed on it, unless no other one can work.
+    pub fn add_queued(&mut self, pizza: &'k Pizza) {
+        let kitchen = self.kitchen;
+        let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else { return };
+        let robots = || self.loaders.iter().map(|loader| loader.device);
+        let is_able = |robot: &crate::Device| robot.is_up() && kitchen.can_supply(pizza, &robot.id);
+        let is_preferred = |robot: &crate::Device| is_able(robot) && !pizza.failed_on.contains(&robot.id);
+        let has_choice =
+            robots().zip(&self.line.grippers).any(|(robot, lane)| is_preferred(robot) && lane.free_at == 0);
+        let allowed = robots().map(|robot| if has_choice { is_preferred(robot) } else { is_able(robot) }).collect();
+        let overtaken = kitchen.find_planned_step(pizza.id).map_or(0, |step| step.overtaken);
+        self.add_job(pizza, recipe, allowed, planner::Job { overtaken, ..Default::default() });
+    }
+
+    fn add_job(&mut self, pizza: &'k Pizza, recipe: &'k Recipe, allowed: Vec<bool>, job: planner::Job) {
+        let job = planner::Job { recipe: self.index_recipe(recipe, allowed), order: self.index_order(pizza), ..job };
+        let times = &self.line.recipes[job.recipe];
+        if times.preps.iter().any(Option::is_some)
+            && self.line.slots.iter().any(|slot| times.bakes[slot.oven].is_some())
+        {
+            self.line.jobs.push(job);
+            self.jobs.push(pizza);
+        }
+    }
+
+    fn add_stay(&mut self, pizza: &'k Pizza, recipe: &'k Recipe) -> Option<()> {
+        let kitchen = self.kitchen;
+        let oven = kitchen.devices.get(&pizza.oven.as_ref()?.device)?;
+        let bake =
+            Station::new(kitchen, oven, Action::Bake, None).estimate_bake(recipe, self.estimate_slowest_load(recipe));
+        let timer = kitchen.measure_until(pizza.bake_end?);
+        let bake = if pizza.state == PizzaState::Loading {
+            bake.delay(self.add_load(pizza, recipe))
+        } else if let Some(burn_at) = pizza.burn_at {
+            Bake { end: Time::exact(timer), timer, window_ms: (kitchen.measure_until(burn_at) - timer).max(0), ..bake }
+        } else {
+            Bake { end: bake.end.deduct(bake.timer - timer), timer, ..bake }
+        };
+        let slot = find_place(&self.slots, pizza.oven.as_ref()).filter(|_| oven.facts.conveyor.is_none());
+        let stay = Stay { recipe: self.index_recipe(recipe, Vec::new()), order: self.index_order(pizza), slot, bake };
+        self.line.stays.push(stay);
+        Some(())
+    }
+
+    /// Occupies the gripper of a pizza that is being loaded, and returns the end of the load.
+    fn add_load(&mut self, pizza: &Pizza, recipe: &Recipe) -> Ms {
+        let load = self.kitchen.attempts.latest(pizza.id, Job::Load);
+        let Some(gripper) = find_place(&self.grippers, load.map(|load| load.lane()).or(pizza.place())) else {
+            return 0;
+        };
+        let began_at = load.and_then(|load| load.started_at).map_or(0, |at| self.kitchen.measure_until(at));
+        let end = (began_at + self.loaders[gripper].estimate_prep(recipe).load_ms).max(1);
+        self.line.grippers[gripper].free_at = end;
+        end
+    }
+
+    /// Adds a pizza that an after-oven robot is working on.
+    fn add_leaving(&mut self, pizza: &'k Pizza, recipe: &'k Recipe) -> Option<()> {
+        let kitchen = self.kitchen;
+        let jobs = [Job::Finish, Job::Shelve, Job::Fetch, Job::Unload];
+        let attempt = jobs.into_iter().find_map(|job| kitchen.attempts.latest(pizza.id, job));
+        let robot = self.find_robot(&attempt.map(|attempt| attempt.lane()).or(pizza.place())?.device)?;
+        let elapsed = attempt.and_then(|attempt| attempt.started_at).map_or(0, |at| -kitchen.measure_until(at));
+        let exit = self.robots[robot].estimate_exit(recipe);
+        let transfer = exit.unload.deduct(elapsed);
+        let busy = match attempt.map(|attempt| attempt.id.task.job) {
+            Some(Job::Shelve) => transfer,
+            Some(Job::Fetch | Job::Unload) => exit.finish.delay(transfer.mean),
+            _ => exit.finish.deduct(elapsed),
+        };
+        if let Some(slot) = find_place(&self.slots, pizza.oven.as_ref()) {
+            self.line.slots[slot].free_at = self.line.slots[slot].free_at.max(transfer.mean);
+        }
+        self.line.robots[robot] = std::cmp::max_by_key(self.line.robots[robot], busy, |time| time.mean);
+        let order = self.index_order(pizza);
+        self.line.orders[order].packed_at.push(busy.mean);
+        Some(())
+    }
+
+    pub fn find_robot(&self, id: &crate::DeviceId) -> Option<usize> {
+        self.robots.iter().position(|robot| robot.device.id == *id)
+    }
+
+    fn estimate_slowest_load(&self, recipe: &Recipe) -> Ms {
+        let has_belt = self.line.slots.iter().any(|slot| slot.belt.is_some());
+        self.loaders.iter().filter(|_| has_belt).map(|loader| loader.estimate_prep(recipe).load_ms).max().unwrap_or(0)
+    }
+
+    /// `allowed` has an element for each gripper. It is empty for a pizza that needs only an exit.
+    pub fn index_recipe(&mut self, recipe: &'k Recipe, allowed: Vec<bool>) -> usize {
+        if let Some(n) = self.recipes.iter().position(|known| std::ptr::eq(known.0, recipe) && known.1 == allowed) {
+            return n;
+        }
+        let load_ms = self.estimate_slowest_load(recipe);
+        let suits = |oven: &Station<'_>| !allowed.is_empty() && self.kitchen.may_bake(oven.device, recipe);
+        self.line.recipes.push(planner::Recipe {
+            preps: self
+                .loaders
+                .iter()
+                .zip(&allowed)
+                .map(|(robot, may)| may.then(|| robot.estimate_prep(recipe)))
+                .collect(),
+            bakes: self.ovens.iter().map(|oven| suits(oven).then(|| oven.estimate_bake(recipe, load_ms))).collect(),
+            exits: self.robots.iter().map(|robot| robot.estimate_exit(recipe)).collect(),
+            stale_ms: recipe.stale_ms as Ms,
+        });
+        self.recipes.push((recipe, allowed));
+        self.recipes.len() - 1
+    }
+
+    pub fn index_order(&mut self, pizza: &Pizza) -> usize {
+        if let Some(n) = self.orders.iter().position(|number| *number == pizza.id.order) {
+            return n;
+        }
+        let (kitchen, order) = (self.kitchen, self.kitchen.orders.get(&pizza.order));
+        let siblings = order.into_iter().flat_map(|order| &order.pizzas).filter_map(|id| kitchen.pizzas.get(id));
+        let recipes = siblings.clone().filter_map(|pizza| kitchen.recipes.get(&pizza.recipe));
+        let packed = siblings.filter(|pizza| matches!(pizza.state, PizzaState::Finished | PizzaState::Packed));
+        let target =
+            order.and_then(|order| order.quoted_p95_at).map_or(pizza.promised_at, |at| at.min(pizza.promised_at));
+        self.line.orders.push(planner::Order {
+            due: kitchen.rank_order(pizza.priority, pizza.promised_at),
+            target: kitchen.measure_until(target),
+            size: order.map_or(1, |order| order.pizzas.len() as i64),
+            work_ms: average_work(recipes),
+            packed_at: packed.map(|pizza| kitchen.measure_until(pizza.since)).collect(),
+        });
+        self.orders.push(pizza.id.order);
+        self.orders.len() - 1
+    }
+
+    /// Returns the jobs in the order of the stored plan. New jobs come last.
+    pub fn recall_plan(&self) -> Vec<Step> {
+        let stored = self.kitchen.list_planned_steps();
+        let recall = |job: usize| {
+            let position = self.jobs.get(job).and_then(|pizza| stored.iter().position(|step| step.pizza == pizza.id));
+            let hold_until = position.map_or(0, |n| self.kitchen.measure_until(stored[n].hold_until).max(0));
+            (position.unwrap_or(usize::MAX), Step { job, hold_until })
+        };
+        let mut plan: Vec<(usize, Step)> = (0..self.line.jobs.len()).map(recall).collect();
+        plan.sort_by_key(|(position, _)| *position);
+        plan.into_iter().map(|(_, step)| step).collect()
+    }
+}
+
+pub(super) fn average_work<'r>(recipes: impl Iterator<Item = &'r Recipe>) -> Ms {
+    let (sum, count) = recipes.fold((0, 0), |(sum, count), recipe| (sum + recipe.work_ms() as Ms, count + 1));
+    sum / Ms::max(count, 1)
+}
+
+fn find_place(places: &[Place], wanted: Option<&Place>) -> Option<usize> {
+    places.iter().position(|place| Some(place) == wanted)
+}
+
+impl Kitchen {
+    pub(super) fn rank_order(&self, priority: i8, promised_at: crate::Millis) -> Ms {
+        self.measure_until(promised_at) - Ms::from(priority) * PRIORITY_MS
+    }
+
+    /// The N−1 policies of earlier versions are the extremes of one policy: a robot never fails, or it fails for certain.
+    fn assess_risk(&self) -> Risk {
+        let (price, shelf_slots) = (self.settings().burn_price, self.free_shelf_slots().len());
+        let (price, mtbf_ms, shelf_slots) = match self.settings().n_minus_one {
+            NMinusOne::Priced => (price, Some(self.meta.reliability.estimate_mtbf_ms() as Ms), shelf_slots),
+            NMinusOne::Off => (price, None, 0),
+            NMinusOne::Shelf => (BURN_PRICE_MAX, Some(0), shelf_slots),
+            NMinusOne::Strict => (BURN_PRICE_MAX, Some(0), 0),
+        };
+        Risk {
+            burn_price: price.into(),
+            mtbf_ms,
+            shelf_slots,
+            remake_permille: self.meta.calibration.remake_permille(),
+        }
+    }
+}

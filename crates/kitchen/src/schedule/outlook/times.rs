@@ -1,0 +1,68 @@
+//! Estimates the times of a recipe on one device.
+
+use brigade_planner::{Bake, Exit, Ms, Prep, Time};
+
+use crate::devices::variation::Variation;
+use crate::learned::Learned;
+use crate::schedule::conveyor::adapt_recipe;
+use crate::schedule::plan::VERDICT_MS;
+use crate::work::burning::compute_report_grace_ms;
+use crate::{Action, Device, Gate, Kitchen, Millis, Recipe};
+
+/// A device, with the statistics of its main action and of its transfers.
+pub(super) struct Station<'k> {
+    pub device: &'k Device,
+    own: Option<&'k Learned>,
+    work: Variation,
+    transfer: Variation,
+    /// Transfer time that the device declares. 0 once its pace has been learned.
+    declared_ms: Millis,
+}
+
+impl<'k> Station<'k> {
+    pub fn new(kitchen: &'k Kitchen, device: &'k Device, work: Action, transfer: Option<Action>) -> Self {
+        let read = |learned: Option<&Learned>| learned.map(|l| l.overall.variation).unwrap_or_default();
+        let refine = |action, own| read(kitchen.learned.get(&(None, action))).refine(read(own));
+        let own = kitchen.learned(&device.id, work);
+        Self {
+            device,
+            own,
+            work: refine(work, own),
+            transfer: transfer.map(|action| refine(action, kitchen.learned(&device.id, action))).unwrap_or_default(),
+            declared_ms: transfer.map_or(0, |action| kitchen.provisional_ms(&device.id, action)),
+        }
+    }
+
+    fn estimate_work(&self, recipe: &Recipe, ms: Millis) -> Time {
+        let pace = self.own.and_then(|learned| learned.recipes.get(&recipe.id));
+        pace.map_or(self.work, |pace| self.work.refine(pace.variation)).estimate(ms)
+    }
+
+    fn estimate_transfer(&self, recipe: &Recipe) -> Time {
+        let time = self.transfer.estimate(recipe.transfer_ms);
+        Time { mean: time.mean.max(self.declared_ms.min(crate::recipe::SPAN_MS_MAX) as Ms), ..time }
+    }
+
+    pub fn estimate_prep(&self, recipe: &Recipe) -> Prep {
+        Prep { time: self.estimate_work(recipe, recipe.prep_ms), load_ms: self.estimate_transfer(recipe).mean }
+    }
+
+    /// `load_ms` is the slowest load. A belt may already move the pizza during that time.
+    pub fn estimate_bake(&self, recipe: &Recipe, load_ms: Ms) -> Bake {
+        let belt = self.device.facts.conveyor;
+        let recipe = adapt_recipe(recipe, belt);
+        let timer = recipe.bake_ms as Ms;
+        Bake {
+            end: belt.map_or_else(|| self.estimate_work(&recipe, recipe.bake_ms), |_| Time::exact(timer)),
+            timer,
+            grace_ms: compute_report_grace_ms(recipe.bake_ms) as Ms,
+            window_ms: belt.map_or(Ms::MAX, |belt| belt.exit_ms as Ms - load_ms).clamp(0, recipe.window_ms as Ms),
+        }
+    }
+
+    pub fn estimate_exit(&self, recipe: &Recipe) -> Exit {
+        let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS as Ms };
+        let finish = self.estimate_work(recipe, recipe.finish_ms).delay(verdict_ms);
+        Exit { unload: self.estimate_transfer(recipe), finish }
+    }
+}

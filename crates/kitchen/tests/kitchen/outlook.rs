@@ -1,0 +1,79 @@
+//! Tests the stored plan: its explanations, its forecasts, a failover, and the upgrade from rules version 5.
+
+use brigade_kitchen::recipe::{BURN_PRICE_MAX, NMinusOne};
+use brigade_kitchen::{Command, DeviceKind, Gate, Kitchen, OrderStatus, PizzaState, Recipe, Reply, Rules, Settings};
+
+use crate::line::{Line, quick};
+
+fn list_reasons(kitchen: &Kitchen) -> Vec<&'static str> {
+    kitchen.pizzas().filter_map(|pizza| kitchen.explain_pizza(pizza.id)).map(|why| why.reason).collect()
+}
+
+/// Returns a kitchen that has started an order with a short and a long bake.
+fn start_uneven_order() -> Line {
+    let mut line = Line::new(2, 2, 2, 0);
+    line.request(Command::PutRecipe { recipe: Recipe { bake_ms: 60_000, ..quick("thick", Gate::None) } });
+    line.order("o", &["plain", "thick"]);
+    line.until("a pizza is baking", |l| l.kitchen().pizzas().any(|pizza| pizza.state == PizzaState::Baking));
+    line
+}
+
+#[test]
+fn short_bake_waits_for_rest_of_order_across_failover() {
+    let mut line = start_uneven_order();
+    assert_eq!(list_reasons(line.kitchen()), ["together", "baking"]);
+    assert!(Kitchen::from_rows(line.kitchen().rows()).unwrap() == *line.kitchen());
+    line.take_charge(true);
+    line.until("it is ready", |l| l.end_of("o") == Some(OrderStatus::Ready));
+    let pizzas = line.archived(&"o".parse().unwrap()).unwrap().pizzas;
+    let spread_ms = pizzas[0].since.abs_diff(pizzas[1].since);
+    assert!(spread_ms < 25_000, "{spread_ms}");
+    line.assert_sound();
+}
+
+#[test]
+fn open_order_is_ready_by_its_forecast_and_counted() {
+    let mut line = start_uneven_order();
+    let (from, quote) = (line.kitchen().now(), line.kitchen().forecast_order(&"o".parse().unwrap()).unwrap());
+    line.until("it is ready", |l| l.end_of("o").is_some());
+    assert!((quote.p50_ms * 9 / 10..=quote.p95_ms).contains(&(line.now - from)), "{quote:?}");
+    let calibration = line.kitchen().meta().calibration;
+    assert_eq!((calibration.kept, calibration.missed), (1, 0));
+}
+
+#[test]
+fn overtaken_pizza_names_other_order_and_reason() {
+    let mut line = Line::new(1, 1, 1, 0);
+    line.order("first", &["plain"]);
+    line.order("second", &["plain"]);
+    line.configure(|s| s.promise_ms = 60_000);
+    line.order("urgent", &["plain"]);
+    let pizza = line.kitchen().order(&"second".parse().unwrap()).unwrap().pizzas[0];
+    let why = line.kitchen().explain_pizza(pizza).unwrap();
+    assert!(why.text.ends_with("Order urgent goes first because it is promised earlier"), "{why:?}");
+}
+
+#[test]
+fn upgrade_during_order_keeps_strict_policy_and_all_pizzas() {
+    let mut line = Line::under(Rules(5));
+    for (id, kind) in [("b1", DeviceKind::BeforeOven), ("oven1", DeviceKind::Oven), ("a1", DeviceKind::AfterOven)] {
+        line.install(id, kind, 1);
+    }
+    line.order("o", &["plain"; 3]);
+    line.until_state(PizzaState::Baking);
+    line.tenure(Command::RaiseRules { to: Rules::FUTURES });
+    line.until("it is ready", |l| l.end_of("o") == Some(OrderStatus::Ready));
+    assert_eq!((line.kitchen().settings().n_minus_one, line.kitchen().meta().discarded), (NMinusOne::Strict, 0));
+    line.assert_sound();
+}
+
+#[test]
+fn burn_price_needs_new_rules_and_valid_range() {
+    let priced = |burn_price| Settings { burn_price, n_minus_one: NMinusOne::Off, ..Settings::default() };
+    for settings in [Settings::default(), priced(3)] {
+        assert_eq!((settings.since(), settings.under(Rules(5)).since()), (Rules::FUTURES, Rules::FIRST));
+    }
+    for settings in [priced(0), priced(BURN_PRICE_MAX + 1)] {
+        assert!(matches!(Line::bare().request(Command::Configure { settings }), Reply::Refused(_)));
+    }
+}

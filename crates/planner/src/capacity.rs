@@ -1,0 +1,48 @@
+//! Tracks how many after-oven robots are busy. It does not name them, because any free robot takes the next pizza.
+
+use crate::Ms;
+
+/// Busy periods. Their starts and ends are sorted separately.
+#[derive(Clone, Default)]
+pub(crate) struct Capacity {
+    starts: Vec<Ms>,
+    ends: Vec<Ms>,
+}
+
+impl Capacity {
+    pub fn reset(&mut self, to: &Self) {
+        self.starts.clone_from(&to.starts);
+        self.ends.clone_from(&to.ends);
+    }
+
+    /// Returns the earliest time at or after `from` at which one of `robots` robots is free for `span`.
+    pub fn find_gap(&self, robots: usize, mut from: Ms, span: Ms) -> Ms {
+        let past = self.ends.iter().rposition(|end| *end <= from).map_or(0, |n| n + 1);
+        // All robots are busy from start number n + robots − 1 until end number n.
+        for (start, end) in self.starts.iter().skip(past + robots - 1).zip(&self.ends[past..]) {
+            if *start >= from + span {
+                break;
+            }
+            if start < end {
+                from = *end;
+            }
+        }
+        from
+    }
+
+    pub fn reserve(&mut self, from: Ms, until: Ms) {
+        insert_sorted(&mut self.starts, from);
+        insert_sorted(&mut self.ends, until);
+    }
+}
+
+/// Searches from the back, where most new times belong.
+fn insert_sorted(times: &mut Vec<Ms>, time: Ms) {
+    let mut n = times.len();
+    times.push(time);
+    while n > 0 && times[n - 1] > time {
+        times[n] = times[n - 1];
+        n -= 1;
+    }
+    times[n] = time;
+}

@@ -1,0 +1,123 @@
+//! Simulates how the after-oven robots empty the ovens in one future. They serve the pizzas in the order in which the bakes end.
+
+use crate::time::{Luck, NEVER};
+use crate::{Line, Ms, Stay};
+
+/// The after-oven robots in one future.
+pub(crate) struct Crew<'l> {
+    line: &'l Line,
+    free_at: Vec<Ms>,
+    /// For each robot, the time at which it would be free if it shelved its pizza.
+    shelved_at: Vec<Ms>,
+    shelf_slots: usize,
+    loss: Option<Loss>,
+}
+
+/// The failure of a robot.
+#[derive(Clone, Copy)]
+pub(crate) struct Loss {
+    pub robot: usize,
+    pub at: Ms,
+}
+
+/// The end of a bake in one future.
+#[derive(Clone, Copy)]
+pub(crate) struct Call {
+    pub at: Ms,
+    pub burns_at: Ms,
+    pub window_ms: Ms,
+    recipe: usize,
+    unload: Luck,
+    finish: Luck,
+}
+
+impl Call {
+    pub fn new(stay: &Stay, [bake, unload, finish]: [Luck; 3]) -> Self {
+        let (end, window_ms) = (bake.apply(stay.bake.end), stay.bake.window_ms);
+        let burns_at = end.min(stay.bake.timer) + window_ms;
+        Self { at: stay.bake.release(end).max(0), burns_at, window_ms, recipe: stay.recipe, unload, finish }
+    }
+
+    pub fn delay(self, ms: Ms) -> Self {
+        Self { at: self.at + ms, burns_at: self.burns_at + ms, ..self }
+    }
+}
+
+/// A robot's response to a call.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Service {
+    pub robot: usize,
+    pub from: Ms,
+    pub unloaded_at: Ms,
+    pub until: Ms,
+    pub waited_ms: Ms,
+    /// Remainder of the window after the unload. Negative if the pizza burns.
+    pub spare_ms: Ms,
+}
+
+impl<'l> Crew<'l> {
+    /// The line must have a robot, and two if one is to be lost.
+    pub fn new(line: &'l Line) -> Self {
+        let free_at = line.robots.iter().map(|time| time.mean).collect();
+        Self { line, free_at, shelved_at: vec![NEVER; line.robots.len()], shelf_slots: 0, loss: None }
+    }
+
+    pub fn reset(&mut self, free_at: &[Ms], loss: Option<Loss>) {
+        self.free_at.copy_from_slice(free_at);
+        self.shelved_at.fill(NEVER);
+        self.shelf_slots = loss.map_or(0, |_| self.line.risk.shelf_slots);
+        self.loss = loss;
+    }
+
+    #[inline]
+    pub fn serve(&mut self, call: &Call) -> Service {
+        if let Some(loss) = self.loss.filter(|loss| loss.at <= call.at.max(self.free_at[loss.robot])) {
+            (self.free_at[loss.robot], self.shelved_at[loss.robot]) = (NEVER, NEVER);
+        }
+        let mut service = self.offer(call, &self.free_at);
+        if service.spare_ms < call.window_ms / 8 && self.shelf_slots > 0 {
+            let rescue = self.offer(call, &self.shelved_at);
+            if rescue.spare_ms > service.spare_ms.max(0) {
+                self.shelf_slots -= 1;
+                service = rescue;
+            }
+        }
+        // A burnt pizza is removed, but not finished.
+        self.free_at[service.robot] = if service.spare_ms < 0 { service.unloaded_at } else { service.until };
+        self.shelved_at[service.robot] = 2 * service.unloaded_at - service.from;
+        service
+    }
+
+    #[inline]
+    fn offer(&self, call: &Call, free_at: &[Ms]) -> Service {
+        let starts = free_at.iter().map(|at| call.at.max(*at)).enumerate();
+        let (robot, from) = starts.min_by_key(|(_, at)| *at).expect("the line has a robot");
+        let exit = &self.line.recipes[call.recipe].exits[robot];
+        let unloaded_at = from + call.unload.apply(exit.unload);
+        let until = unloaded_at + call.finish.apply(exit.finish);
+        Service { robot, from, unloaded_at, until, waited_ms: from - call.at, spare_ms: call.burns_at - unloaded_at }
+    }
+}
+
+/// Returns the service of each stay, and then that of `new`, if every task takes its mean time.
+pub(crate) fn expect_services(line: &Line, new: Option<&Stay>) -> Vec<Service> {
+    let calls = line.stays.iter().chain(new).map(|stay| Call::new(stay, Default::default()));
+    let mut calls: Vec<(usize, Call)> = calls.enumerate().collect();
+    calls.sort_by_key(|(_, call)| (call.at, call.burns_at));
+    let (mut crew, mut services) = (Crew::new(line), vec![Service::default(); calls.len()]);
+    for (n, call) in calls {
+        services[n] = crew.serve(&call);
+    }
+    services
+}
+
+/// Returns the number of pizzas that burn or nearly burn if every task takes its mean time.
+pub fn count_burnt(line: &Line) -> usize {
+    if line.robots.is_empty() {
+        return line.stays.len();
+    }
+    let mut calls: Vec<Call> = line.stays.iter().map(|stay| Call::new(stay, Default::default())).collect();
+    calls.sort_by_key(|call| (call.at, call.burns_at));
+    let mut crew = Crew { shelf_slots: line.risk.shelf_slots, ..Crew::new(line) };
+    calls.iter().filter(|call| crew.serve(call).spare_ms < call.window_ms / 16).count()
+}

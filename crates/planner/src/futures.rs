@@ -1,0 +1,120 @@
+//! Decides whether to load a pizza now. It compares the expected cost of several delays in the same sampled futures.
+//!
+//! Costs are in milliseconds of one idle oven slot. A pizza is worth the time for which it occupies a slot.
+
+use crate::exits::{Call, Crew, Loss, expect_services};
+use crate::time::{Dice, Luck};
+use crate::{Line, Ms, Stay, Wait};
+
+/// Delays to compare, in 64ths of the time that a robot spends on the pizza.
+const DELAYS: [Ms; 7] = [1, 3, 6, 12, 22, 38, 64];
+/// Number of futures without a failure. A quarter as many contain the loss of a robot.
+const FUTURES_MAX: usize = 256;
+const FUTURES_MIN: usize = 16;
+/// Expected loss per bake, in pizzas, above which plans leave a robot spare.
+const SPARE_WORTH: i64 = 4;
+/// Fixed-point unit for probabilities.
+const CERTAIN: i64 = 1 << 12;
+
+/// Returns the best delay for a load and its reason, or None if it is best to load now. `effort` limits the number of futures.
+pub(crate) fn find_delay(line: &Line, new: &Stay, effort: usize, dice: &mut Dice) -> Option<(Ms, Wait)> {
+    if let Some(ms) = find_overbooking(line, new) {
+        return Some((ms, Wait::Exit));
+    }
+    let count = (effort / ((line.stays.len() + 1) * (line.robots.len() + 8))).clamp(FUTURES_MIN, FUTURES_MAX);
+    let loss_chance = estimate_loss_chance(line, new.bake.timer);
+    let usual = Futures::sample(line, new, count, false, dice);
+    let failing = Futures::sample(line, new, if loss_chance > 0 { FUTURES_MIN.max(count / 4) } else { 0 }, true, dice);
+    let price = |delay| (usual.price(delay), failing.price(delay) * loss_chance / CERTAIN);
+    let (now, without) = (price(Some(0)), price(None));
+    // The other empty slots wait for the same robots, so they are delayed too.
+    let idle_slots = line.slots.iter().filter(|slot| slot.free_at == 0).count() as i64;
+    let exit = line.recipes[new.recipe].exits[0];
+    let (mut least, mut best) = (now.0 + now.1, None);
+    for delay in DELAYS.iter().map(|share| 1 + (exit.unload.mean + exit.finish.mean) * share / 64) {
+        if without.0 + without.1 + delay * idle_slots >= least {
+            break;
+        }
+        let later = price(Some(delay));
+        let cost = later.0 + later.1 + delay * idle_slots;
+        if cost < least {
+            let wait = if now.1 - later.1 > now.0 - later.0 { Wait::Reserve } else { Wait::Risk };
+            (least, best) = (cost, Some((delay, wait)));
+        }
+    }
+    best
+}
+
+/// Checks the rule that no price overrides: with mean times, a load makes no pizza wait for more than a quarter of its window, or
+/// for more than half of the time that it can spare. The rest is reserved for delays such as a failover. Returns the excess.
+fn find_overbooking(line: &Line, new: &Stay) -> Option<Ms> {
+    let (before, after) = (expect_services(line, None), expect_services(line, Some(new)));
+    let excesses = line.stays.iter().chain([new]).zip(after).enumerate().map(|(n, (stay, service))| {
+        let allowed = (stay.bake.window_ms / 4).min((service.waited_ms + service.spare_ms) / 2);
+        service.waited_ms - allowed.max(before.get(n).map_or(0, |service| service.waited_ms))
+    });
+    excesses.max().filter(|ms| *ms > 0)
+}
+
+/// Returns the chance that a robot fails within `span`, or 0 if no other robot could replace it.
+fn estimate_loss_chance(line: &Line, span: Ms) -> i64 {
+    let exposure = line.robots.len() as i64 * span.max(1);
+    line.risk.mtbf_ms.filter(|_| line.robots.len() > 1).map_or(0, |mtbf| CERTAIN * exposure / (exposure + mtbf))
+}
+
+/// Returns true if the loss of a robot is so costly that plans should leave one robot spare.
+pub(crate) fn needs_spare(line: &Line) -> bool {
+    let span = line.orders.first().map_or(0, |order| order.work_ms);
+    line.risk.shelf_slots == 0 && estimate_loss_chance(line, span) * line.risk.burn_price > SPARE_WORTH * CERTAIN
+}
+
+struct Futures<'l> {
+    line: &'l Line,
+    /// For each future, the call of the new pizza and the failure.
+    cases: Vec<(Call, Option<Loss>)>,
+    /// For each future, the sorted calls of all stays.
+    calls: Vec<Call>,
+    /// For each future, the times at which the robots become free.
+    free_at: Vec<Ms>,
+    burn_cost: i64,
+}
+
+impl<'l> Futures<'l> {
+    fn sample(line: &'l Line, new: &Stay, count: usize, has_loss: bool, dice: &mut Dice) -> Self {
+        let (mut cases, mut calls, mut free_at) =
+            (Vec::new(), Vec::with_capacity(count * line.stays.len()), Vec::new());
+        for n in 0..count {
+            let mut draw = || -> [Luck; 3] { std::array::from_fn(|_| dice.draw_luck()) };
+            // Failures are rare, so they are spread evenly over the bake and weighted by their chance.
+            let loss = Loss { robot: n % line.robots.len(), at: new.bake.timer * n as i64 / count as i64 };
+            cases.push((Call::new(new, draw()), has_loss.then_some(loss)));
+            calls.extend(line.stays.iter().map(|stay| Call::new(stay, draw())));
+            calls[n * line.stays.len()..].sort_by_key(|call| call.at);
+            free_at.extend(line.robots.iter().map(|time| dice.draw_luck().apply(*time)));
+        }
+        Self { line, cases, calls, free_at, burn_cost: line.risk.burn_price * new.bake.timer }
+    }
+
+    /// Returns the mean cost of burnt pizzas if the load is delayed by `delay`. None leaves the new pizza out.
+    fn price(&self, delay: Option<Ms>) -> i64 {
+        let (stays, robots) = (self.line.stays.len(), self.line.robots.len());
+        let (mut crew, mut burnt) = (Crew::new(self.line), 0);
+        for (n, (new, loss)) in self.cases.iter().enumerate() {
+            crew.reset(&self.free_at[n * robots..][..robots], *loss);
+            let mut new = delay.map(|ms| new.delay(ms));
+            for call in &self.calls[n * stays..][..stays] {
+                burnt += new.take_if(|new| new.at < call.at).map_or(0, |new| estimate_burn(&mut crew, &new));
+                burnt += estimate_burn(&mut crew, call);
+            }
+            burnt += new.map_or(0, |new| estimate_burn(&mut crew, &new));
+        }
+        burnt * (self.burn_cost / self.cases.len().max(1) as i64) / CERTAIN
+    }
+}
+
+/// Serves a call, and returns the chance that its pizza burns. A near miss counts in part, so that few futures reveal small risks.
+#[inline]
+fn estimate_burn(crew: &mut Crew<'_>, call: &Call) -> i64 {
+    let (spare_ms, near_ms) = (crew.serve(call).spare_ms, 1 + call.window_ms / 8);
+    if spare_ms >= near_ms { 0 } else { CERTAIN * (near_ms - spare_ms.max(0)) / near_ms }
+}

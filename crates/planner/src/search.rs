@@ -1,0 +1,69 @@
+//! Improves a plan by trying random changes and keeping those that lower its cost.
+
+use crate::cost::{Price, price_plan};
+use crate::time::Dice;
+use crate::timeline::Timeline;
+use crate::{Line, Step};
+
+/// Makes the plan valid, and improves it with about `effort` bookings. Returns the effort spent.
+pub(crate) fn improve_plan(line: &Line, plan: &mut Vec<Step>, effort: u64, dice: &mut Dice) -> u64 {
+    let start = Timeline::new(line);
+    let mut timeline = start.clone();
+    let mut least = price_plan(&mut timeline, plan, i64::MAX).unwrap_or(Price { total: i64::MAX, cutoff: i64::MAX });
+    // A booking takes longer on a line with more devices.
+    let weight = (32 + line.slots.len() + line.grippers.len()) as u64;
+    let (mut changed, mut spent) = (sort_by_urgency(line, plan), 0);
+    for tries in 0..8 * (plan.len() as u64).pow(2) {
+        timeline.reset(&start);
+        let price = (changed != *plan).then(|| price_plan(&mut timeline, &changed, least.cutoff)).flatten();
+        if let Some(price) = price.filter(|price| price.total < least.total) {
+            least = price;
+            plan.clone_from(&changed);
+        }
+        spent = (timeline.bookings + 2 * tries) * weight / 48;
+        if spent >= effort {
+            break;
+        }
+        changed.clone_from(plan);
+        change_plan(line, &mut changed, dice);
+        if dice.pick(4) == 0 {
+            change_plan(line, &mut changed, dice);
+        }
+    }
+    spent.min(effort)
+}
+
+/// Returns a plan that is always valid: the pizzas in grippers, and then the queue.
+pub(crate) fn sort_by_urgency(line: &Line, plan: &[Step]) -> Vec<Step> {
+    let mut sorted: Vec<Step> = plan.iter().map(|step| Step { hold_until: 0, ..*step }).collect();
+    sorted.sort_by_key(|step| (line.jobs[step.job].gripper.is_none(), line.jobs[step.job].ready_at, step.job));
+    sorted
+}
+
+fn change_plan(line: &Line, plan: &mut [Step], dice: &mut Dice) {
+    if plan.is_empty() {
+        return;
+    }
+    let first = dice.pick(plan.len());
+    let reach = if dice.pick(2) == 0 { 3 } else { plan.len() };
+    let last = (first + 1 + dice.pick(reach)) % plan.len();
+    let order = line.jobs[plan[first].job].order;
+    let range = first.min(last)..=first.max(last);
+    match dice.pick(if line.orders[order].size > 1 { 8 } else { 4 }) {
+        0 | 1 => plan.swap(first, last),
+        2 => plan[range].rotate_left(1),
+        3 => plan[range].rotate_right(1),
+        4 => {
+            // Move the whole order to position `last`, where its holds no longer fit.
+            let is_own = |step: &Step| line.jobs[step.job].order == order;
+            plan.iter_mut().filter(|step| is_own(step)).for_each(|step| step.hold_until = 0);
+            plan[..last].sort_by_key(is_own);
+            plan[last..].sort_by_key(|step| !is_own(step));
+        }
+        5 => plan[first].hold_until = plan[first].hold_until * dice.pick(8) as i64 / 8,
+        _ => {
+            plan[first % (line.grippers.len() + 2)].hold_until +=
+                line.orders[order].work_ms * dice.pick(128) as i64 / 192
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! Computes the times of a plan. Each pizza in turn gets the earliest gripper, the earliest slot and the first exit that fits.
+
+use crate::capacity::Capacity;
+use crate::exits::expect_services;
+use crate::futures::needs_spare;
+use crate::time::{Luck, NEVER};
+use crate::{Bake, Exit, Job, Line, Ms, Time, Wait};
+
+/// A pizza is prepared this long before its load, in case a message is delayed.
+const AHEAD_MS: Ms = 3_000;
+
+/// Packing a time and an index into one number lets the processor find the minimum without branches.
+const INDEX_BITS: u32 = 20;
+
+/// An element of a plan. A plan lists each job once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Step {
+    pub job: usize,
+    /// The pizza is not loaded before this time, so that it is ready together with the rest of its order.
+    pub hold_until: Ms,
+}
+
+/// The planned use of all devices.
+#[derive(Clone)]
+pub(crate) struct Timeline<'l> {
+    pub line: &'l Line,
+    /// For each recipe, the mean exit of all robots.
+    exits: Vec<Exit>,
+    robots: usize,
+    grippers: Vec<Ms>,
+    pub slots: Vec<Ms>,
+    capacity: Capacity,
+    pub orders: Vec<Packing>,
+    /// Number of steps booked so far. `reset` keeps it.
+    pub bookings: u64,
+}
+
+/// The packing times of an order's pizzas.
+#[derive(Clone, Copy)]
+pub(crate) struct Packing {
+    pub first: Ms,
+    pub last: Ms,
+    pub sum: Ms,
+    pub count: i64,
+}
+
+impl Packing {
+    fn add(&mut self, at: Ms) {
+        *self = Self { first: self.first.min(at), last: self.last.max(at), sum: self.sum + at, count: self.count + 1 };
+    }
+}
+
+/// The planned path of one pizza.
+#[derive(Clone, Copy)]
+pub(crate) struct Passage {
+    pub gripper: usize,
+    pub slot: usize,
+    /// Times at which the gripper and the slot become available for this pizza.
+    pub gripper_at: Ms,
+    pub slot_at: Ms,
+    pub prep_at: Ms,
+    pub load_at: Ms,
+    pub packed_at: Ms,
+    pub wait: Wait,
+}
+
+impl<'l> Timeline<'l> {
+    /// Returns a timeline with the pizzas that are in or past the ovens. The line must have an after-oven robot.
+    pub fn new(line: &'l Line) -> Self {
+        let mut timeline = Self {
+            line,
+            exits: line.recipes.iter().map(|recipe| average_exits(&recipe.exits)).collect(),
+            robots: line.robots.len() - usize::from(needs_spare(line)),
+            grippers: line.grippers.iter().map(|gripper| gripper.free_at).collect(),
+            slots: line.slots.iter().map(|slot| slot.free_at).collect(),
+            capacity: Capacity::default(),
+            bookings: 0,
+            orders: vec![Packing { first: NEVER, last: -NEVER, sum: 0, count: 0 }; line.orders.len()],
+        };
+        line.jobs.iter().filter_map(|job| job.gripper).for_each(|gripper| timeline.grippers[gripper] = NEVER);
+        line.robots.iter().filter(|busy| busy.mean > 0).for_each(|busy| timeline.capacity.reserve(0, busy.mean));
+        for (order, packing) in line.orders.iter().zip(&mut timeline.orders) {
+            order.packed_at.iter().for_each(|at| packing.add(*at));
+        }
+        timeline.book_stays();
+        timeline.book_shelved();
+        timeline
+    }
+
+    fn book_stays(&mut self) {
+        for (stay, service) in self.line.stays.iter().zip(expect_services(self.line, None)) {
+            let margin = self.compute_margin(&stay.bake, &self.exits[stay.recipe]);
+            self.capacity.reserve(service.from - margin, service.until);
+            self.orders[stay.order].add(service.until);
+            if let Some(slot) = stay.slot {
+                self.slots[slot] = self.slots[slot].max(service.unloaded_at).max(stay.bake.end.mean);
+            }
+        }
+    }
+
+    fn book_shelved(&mut self) {
+        for (recipe, order) in &self.line.shelved {
+            let span = self.exits[*recipe].unload.mean + self.exits[*recipe].finish.mean;
+            let from = self.capacity.find_gap(self.robots, 0, span);
+            self.capacity.reserve(from, from + span);
+            self.orders[*order].add(from + span);
+        }
+    }
+
+    /// Returns how long before an exit a robot should be free. It is the variation that the window can't absorb.
+    fn compute_margin(&self, bake: &Bake, exit: &Exit) -> Ms {
+        let variation = bake.end.width + bake.end.width.min(bake.grace_ms) + exit.finish.width;
+        // Several robots can stand in for each other.
+        let variation = if self.robots == 1 { variation } else { variation * 3 / 4 };
+        (variation - (bake.window_ms - exit.unload.mean).max(0)).max(0)
+    }
+
+    pub fn reset(&mut self, to: &Self) {
+        self.grippers.copy_from_slice(&to.grippers);
+        self.slots.copy_from_slice(&to.slots);
+        self.orders.copy_from_slice(&to.orders);
+        self.capacity.reset(&to.capacity);
+    }
+
+    /// Books a step with mean times.
+    #[inline]
+    pub fn book_step(&mut self, step: &Step) -> Option<Passage> {
+        self.bookings += 1;
+        self.book(&self.line.jobs[step.job], step.hold_until, Default::default())
+    }
+
+    /// Books the devices for a job. Returns None if all suitable grippers hold jobs that have not been booked yet.
+    #[inline(always)]
+    pub fn book(&mut self, job: &Job, hold_until: Ms, luck: [Luck; 3]) -> Option<Passage> {
+        let (recipe, exit) = (&self.line.recipes[job.recipe], self.exits[job.recipe]);
+        let gripper = job.gripper.or_else(|| find_earliest(&self.grippers, |n| recipe.preps[n].is_some()))?;
+        let slot = find_earliest(&self.slots, |n| recipe.bakes[self.line.slots[n].oven].is_some())?;
+        let (prep, bake) = (recipe.preps[gripper]?, recipe.bakes[self.line.slots[slot].oven]?);
+        let (gripper_at, slot_at) = (self.grippers[gripper], self.slots[slot]);
+        let ready_at = job.gripper.map_or(gripper_at.max(job.ready_at) + luck[0].apply(prep.time), |_| job.ready_at);
+        let wanted_at = ready_at.max(slot_at).max(hold_until);
+
+        let (end, margin) = (luck[1].apply(bake.end), self.compute_margin(&bake, &exit));
+        let (inside_ms, exit_ms) = (prep.load_ms + bake.release(end), exit.unload.mean + luck[2].apply(exit.finish));
+        // Without some overlap, a pizza that is slightly late would lose its gap.
+        let overlap = if job.gripper.is_some() { bake.window_ms.min(exit_ms) / 4 } else { 0 };
+        let out_at =
+            margin + self.capacity.find_gap(self.robots, wanted_at + inside_ms - margin, margin + exit_ms - overlap);
+        let load_at = out_at - inside_ms;
+
+        let left_at = (out_at + exit.unload.mean).max(load_at + prep.load_ms + end);
+        self.slots[slot] = match self.line.slots[slot].belt {
+            Some(belt) => load_at + ((left_at - load_at) / belt.lanes).max(prep.load_ms + belt.spacing_ms),
+            None => left_at,
+        };
+        self.grippers[gripper] = load_at + prep.load_ms;
+        self.capacity.reserve(out_at - margin, out_at + exit_ms);
+        self.orders[job.order].add(out_at + exit_ms);
+
+        let ahead_ms = (AHEAD_MS + prep.time.width + bake.end.width).min(recipe.stale_ms / 2);
+        let prep_at = gripper_at.max(load_at - prep.time.mean - ahead_ms);
+        let wait = Wait::classify(load_at > wanted_at, hold_until > ready_at.max(slot_at));
+        Some(Passage { gripper, slot, gripper_at, slot_at, prep_at, load_at, packed_at: out_at + exit_ms, wait })
+    }
+}
+
+#[inline]
+fn find_earliest(times: &[Ms], suits: impl Fn(usize) -> bool) -> Option<usize> {
+    let all = || times.iter().copied().enumerate();
+    // The earliest device usually suits, and is faster to find without the filter.
+    let key = all().fold(Ms::MAX, |least, (n, at)| least.min(at << INDEX_BITS | n as Ms));
+    let earliest = Some(((key & ((1 << INDEX_BITS) - 1)) as usize, key >> INDEX_BITS));
+    let earliest = earliest.filter(|(n, _)| *n < times.len() && suits(*n));
+    let (n, at) = earliest.or_else(|| all().filter(|(n, _)| suits(*n)).min_by_key(|(_, at)| *at))?;
+    (at < NEVER).then_some(n)
+}
+
+fn average_exits(exits: &[Exit]) -> Exit {
+    let average = |part: fn(&Exit) -> Time| Time {
+        mean: exits.iter().map(|exit| part(exit).mean).sum::<Ms>() / exits.len() as Ms,
+        width: exits.iter().map(|exit| part(exit).width).sum::<Ms>() / exits.len() as Ms,
+    };
+    Exit { unload: average(|exit| exit.unload), finish: average(|exit| exit.finish) }
+}
