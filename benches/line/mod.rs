@@ -78,7 +78,7 @@ impl Bench {
     }
 
     fn install(&mut self, id: &str, kind: DeviceKind) {
-        let action = |a: &Action| ActionFact { action: *a, typ_ms: 200, max_ms: 3_000 };
+        let action = |a: &Action| ActionFact { action: *a, typ_ms: 200, max_ms: 3_600_000 };
         let facts = Facts {
             kind,
             model: "bench".to_owned(),
@@ -211,7 +211,7 @@ impl Bench {
                     return !std::mem::replace(accepted, true);
                 }
                 *state = TaskState::Running;
-                *end = now + task.params.ms / 100;
+                *end = now + task.params.ms;
                 if task.action == Action::Prep {
                     self.holds.insert(lane, pizza);
                 }

@@ -1,6 +1,6 @@
 //! Benchmarks the scheduler: burnt and remade pizzas, makespan divided by its lower bound, and the duration of a scheduling pass.
 //!
-//! Run `cargo bench --bench schedule` or `make bench-schedule`. An argument selects one part: `reference`, `shops` or `pass`. `optimum`
+//! Run `cargo bench --bench schedule` or `make bench-schedule`. An argument selects one part: `reference`, `orders`, `shops` or `pass`. `optimum`
 //! writes the instances for benches/optimum as JSON, with the kitchen's makespans. The benchmarks only print results, and can't fail.
 
 #[path = "../line/mod.rs"]
@@ -31,6 +31,9 @@ fn main() {
     if wants("reference") {
         table::print("Reference set, 150 pizzas ordered at the start, means of 12 seeds", &sets::reference());
         println!("{BASELINE}");
+    }
+    if wants("orders") {
+        table::print("Orders of 1 to 4 pizzas, built-in menu, means of 12 seeds", &sets::orders());
     }
     if wants("shops") {
         table::print("Hybrid flow shops, all pizzas ordered at the start, means of 10 instances", &sets::shops());

@@ -1,6 +1,6 @@
 //! Prints the instances for the solver in benches/optimum, with the kitchen's own makespans, as one JSON object.
 
-use brigade::kitchen::Settings;
+use brigade::kitchen::Rules;
 use brigade::kitchen::recipe::NMinusOne;
 use brigade::simulate::arrivals::{at_once, reference_menu};
 use brigade::simulate::{Plan, run};
@@ -23,21 +23,22 @@ pub fn write() {
 
 fn instance(line: &str, pizzas: usize, seed: u64) -> String {
     let menu = reference_menu(pizzas, seed + 100);
-    let [off, strict] = [NMinusOne::Off, NMinusOne::Strict].map(|policy| {
-        let mut plan = Plan::new(line.parse().expect("every line in SIZES is valid"), menu.clone());
-        plan.arrivals = at_once(&menu, pizzas, Some(24 * 3_600_000));
-        plan.settings = Settings { n_minus_one: policy, ..Settings::default() };
-        run(&plan)
-    });
+    let [before, after] =
+        [(Rules::CONVEYORS, NMinusOne::Off), (Rules::NEWEST, NMinusOne::Priced)].map(|(rules, policy)| {
+            let mut plan = Plan::new(line.parse().expect("every line in SIZES is valid"), menu.clone());
+            plan.arrivals = at_once(&menu, pizzas, Some(24 * 3_600_000));
+            (plan.rules, plan.settings.n_minus_one) = (rules, policy);
+            run(&plan)
+        });
     let jobs: Vec<[u64; 3]> = menu.iter().map(|r| [r.prep_ms, r.bake_ms, r.finish_ms]).collect();
     format!(
         "{{\"line\": \"{line}\", \"seed\": {seed}, \"transfer_ms\": {}, \"window_ms\": {}, \"jobs_ms\": {jobs:?}, \"bound_ms\": {}, \
-         \"off_ms\": {}, \"strict_ms\": {}, \"burnt\": {}}}",
+         \"before_ms\": {}, \"after_ms\": {}, \"burnt\": {}}}",
         menu[0].transfer_ms,
         menu[0].window_ms,
-        off.lower_bound_ms,
-        off.makespan_ms,
-        strict.makespan_ms,
-        off.burnt + strict.burnt
+        before.lower_bound_ms,
+        before.makespan_ms,
+        after.makespan_ms,
+        before.burnt + after.burnt
     )
 }

@@ -1,6 +1,7 @@
 //! Instances for the benchmark: the reference set, and random hybrid flow shops as in the literature.
 
 use brigade::kitchen::Recipe;
+use brigade::kitchen::recipe::built_in_menu;
 use brigade::simulate::arrivals::reference_menu;
 use brigade::simulate::chance::Chance;
 
@@ -10,7 +11,9 @@ pub struct Set {
     pub name: String,
     /// Line layout, such as 2/4/2.
     pub line: &'static str,
-    /// For each instance, the recipe of every pizza.
+    /// Rate of orders of 1 to 4 pizzas, in percent of the line's limit. None orders each recipe once, at the start.
+    pub load_percent: Option<u32>,
+    /// For each instance, the menu.
     pub instances: Vec<Vec<Recipe>>,
 }
 
@@ -20,7 +23,21 @@ const LINES: [&str; 6] = ["2/4/2", "3/4/1", "4/4/2", "6/10/3", "4/2/4", "6/3/6"]
 /// The reference set: prep 45 to 90 s, bake 150 to 270 s, finish 30 to 60 s, transfer 8 s, window 25 s.
 pub fn reference() -> Vec<Set> {
     let instances = || (0..12).map(|seed| reference_menu(150, seed)).collect();
-    LINES.into_iter().map(|line| Set { name: line.to_owned(), line, instances: instances() }).collect()
+    LINES
+        .into_iter()
+        .map(|line| Set { name: line.to_owned(), line, load_percent: None, instances: instances() })
+        .collect()
+}
+
+/// Random orders from the built-in menu. A load of 80% shows the spread, and one of 200% shows its cost in output.
+pub fn orders() -> Vec<Set> {
+    let set = |line, load| Set {
+        name: format!("{line} {load}%"),
+        line,
+        load_percent: Some(load),
+        instances: vec![built_in_menu(); 12],
+    };
+    LINES[..4].iter().flat_map(|line| [set(*line, 80), set(*line, 200)]).collect()
 }
 
 /// Random hybrid flow shops, generated as in J. Carlier and E. Neron, "An exact method for solving the multi-processor flow-shop", RAIRO
@@ -34,7 +51,7 @@ pub fn shops() -> Vec<Set> {
     for jobs in [10, 15] {
         for (layout, line) in [("a", "3/1/3"), ("b", "1/3/3"), ("c", "3/2/3"), ("d", "3/3/3")] {
             let instances = (0..10).map(|seed| shop(jobs, seed)).collect();
-            sets.push(Set { name: format!("j{jobs}c3{layout} {line}"), line, instances });
+            sets.push(Set { name: format!("j{jobs}c3{layout} {line}"), line, load_percent: None, instances });
         }
     }
     sets

@@ -1,9 +1,9 @@
 //! Prints results for each set and policy: as planned, with noise, and with failing robots.
 
-use brigade::kitchen::Settings;
 use brigade::kitchen::recipe::NMinusOne;
-use brigade::simulate::arrivals::at_once;
-use brigade::simulate::plan::Failures;
+use brigade::kitchen::{Rules, Settings};
+use brigade::simulate::arrivals::{Rate, at_once, at_rate};
+use brigade::simulate::plan::{Arrival, Failures};
 use brigade::simulate::{Outcome, Plan, run};
 
 use super::sets::Set;
@@ -26,12 +26,13 @@ const ALL_TIMES: [Times; 3] = [
     Times { name: "robots fail", noise_permille: 0, failures: ROBOTS },
 ];
 
-/// Policies to compare, as (N-1 policy, shelf slots, label).
-const POLICIES: [(NMinusOne, u8, &str); 4] = [
-    (NMinusOne::Off, 0, "off"),
-    (NMinusOne::Strict, 0, "strict"),
-    (NMinusOne::Strict, 4, "strict+4"),
-    (NMinusOne::Shelf, 4, "shelf+4"),
+/// Policies to compare, as (rules version, N-1 policy, shelf slots, label). Version 5 is the last one without futures.
+const POLICIES: [(Rules, NMinusOne, u8, &str); 5] = [
+    (Rules(5), NMinusOne::Off, 0, "v5 off"),
+    (Rules(5), NMinusOne::Strict, 0, "v5 strict"),
+    (Rules::NEWEST, NMinusOne::Priced, 0, "priced"),
+    (Rules::NEWEST, NMinusOne::Priced, 4, "priced+4"),
+    (Rules::NEWEST, NMinusOne::Strict, 0, "strict"),
 ];
 
 /// Totals across all instances in a set.
@@ -45,17 +46,24 @@ struct Sum {
     by_bound_max: f64,
     flow_p95_ms: f64,
     device_failures: f64,
+    per_hour: f64,
+    spread_p90_ms: f64,
+    quotes_kept: f64,
+    quotes: f64,
 }
 
 /// Simulates all sets with each policy, and prints the results as a table.
 pub fn print(title: &str, sets: &[Set]) {
     println!("{title}");
-    let head = ["line", "policy", "times", "burnt", "burnt %", "remade", "/bound", "worst", "p95 min", "failures"];
+    let head = [
+        "line", "policy", "times", "burnt", "burnt %", "remade", "/bound", "worst", "p95 min", "failures", "per hour",
+        "spread s", "by p95 %",
+    ];
     println!("{}", row(&head.map(str::to_owned)));
     for times in ALL_TIMES {
         for set in sets {
-            for (policy, shelf, name) in POLICIES {
-                let sum = sum(set, policy, shelf, times);
+            for (rules, policy, shelf, name) in POLICIES {
+                let sum = sum(set, rules, policy, shelf, times);
                 println!("{}", row(&sum.cells(&set.name, name, times.name)));
             }
         }
@@ -63,12 +71,27 @@ pub fn print(title: &str, sets: &[Set]) {
     println!();
 }
 
-fn sum(set: &Set, policy: NMinusOne, shelf: u8, times: Times) -> Sum {
+/// Returns random orders that amount to 2.4 hours of work, which is 3 hours at a load of 80%.
+fn order_at_load(plan: &Plan, percent: u32, seed: u64) -> Vec<Arrival> {
+    let limit = plan.line.steady_rate(&plan.menu).expect("every line in a set can cook").milli_per_hour;
+    let pizzas_per_hour = limit as f64 * f64::from(percent) / 100_000.0;
+    at_rate(
+        &plan.menu,
+        Rate { pizzas_per_hour, span_ms: 240 * 3_600_000 / u64::from(percent), peak: 1.0, items_max: 4 },
+        seed,
+    )
+}
+
+fn sum(set: &Set, rules: Rules, policy: NMinusOne, shelf: u8, times: Times) -> Sum {
     let mut sum = Sum::default();
     for (seed, menu) in (0..).zip(&set.instances) {
         let mut plan = Plan::new(set.line.parse().expect("every line in a set is valid"), menu.clone());
         // Accept every order, because the benchmark measures the time until all pizzas are packed.
-        plan.arrivals = at_once(menu, menu.len(), Some(24 * 3_600_000));
+        plan.arrivals = match set.load_percent {
+            Some(percent) => order_at_load(&plan, percent, seed),
+            None => at_once(menu, menu.len(), Some(24 * 3_600_000)),
+        };
+        plan.rules = rules;
         plan.settings = Settings {
             n_minus_one: policy,
             open_pizzas_max: 100_000,
@@ -95,9 +118,13 @@ impl Sum {
         self.by_bound_max = self.by_bound_max.max(outcome.makespan_by_bound);
         self.flow_p95_ms += outcome.flow_p95_ms as f64;
         self.device_failures += outcome.device_failures as f64;
+        self.per_hour += outcome.pizzas_per_hour;
+        self.spread_p90_ms += outcome.spread_p90_ms as f64;
+        self.quotes_kept += outcome.quotes_kept as f64;
+        self.quotes += (outcome.quotes_kept + outcome.quotes_missed) as f64;
     }
 
-    fn cells(&self, line: &str, policy: &str, times: &str) -> [String; 10] {
+    fn cells(&self, line: &str, policy: &str, times: &str) -> [String; 13] {
         [
             line.to_owned(),
             policy.to_owned(),
@@ -109,12 +136,19 @@ impl Sum {
             format!("{:.3}", self.by_bound_max),
             format!("{:.1}", self.flow_p95_ms / self.runs / 60_000.0),
             format!("{:.0}", self.device_failures),
+            format!("{:.1}", self.per_hour / self.runs),
+            format!("{:.0}", self.spread_p90_ms / self.runs / 1_000.0),
+            if self.quotes > self.runs {
+                format!("{:.1}", 100.0 * self.quotes_kept / self.quotes)
+            } else {
+                "-".to_owned()
+            },
         ]
     }
 }
 
-fn row(cells: &[String; 10]) -> String {
+fn row(cells: &[String; 13]) -> String {
     let [first, policy, times, numbers @ ..] = cells;
     let numbers: Vec<String> = numbers.iter().map(|cell| format!("{cell:>8}")).collect();
-    format!("{first:14} {policy:7} {times:12} {}", numbers.join(" "))
+    format!("{first:14} {policy:9} {times:12} {}", numbers.join(" "))
 }

@@ -1,7 +1,7 @@
 //! Input for a simulation: a line of devices, a menu, orders, failures, and the site's settings.
 
 use crate::kitchen::limit::{self, SteadyRate};
-use crate::kitchen::{Conveyor, DeviceKind, Millis, Recipe, RecipeId, Settings};
+use crate::kitchen::{Conveyor, DeviceKind, Millis, Recipe, RecipeId, Rules, Settings};
 
 /// Number of devices of each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,6 +155,10 @@ pub struct Plan {
     pub settings: Settings,
     /// Maximum deviation of an action's duration from the planned duration, in thousandths.
     pub noise_permille: u64,
+    /// If true, a timer ends each bake, so that noise affects only robots and cameras.
+    pub has_timed_bakes: bool,
+    /// Rules version of the kitchen. An older version serves as a baseline.
+    pub rules: Rules,
     /// One-way latency between the controller and a device.
     pub link_ms: Millis,
     /// How long a person takes to resolve an incident.
@@ -176,6 +180,8 @@ impl Plan {
             failures: Failures::default(),
             settings: Settings::default(),
             noise_permille: 0,
+            has_timed_bakes: false,
+            rules: Rules::NEWEST,
             link_ms: 0,
             person_ms: 60_000,
             seed: 1,

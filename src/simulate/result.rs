@@ -42,6 +42,17 @@ pub struct OrderResult {
     pub ready_at: Option<Millis>,
     /// Number of pizzas.
     pub pizzas: usize,
+    /// Time at which the first pizza was packed.
+    pub first_packed_at: Option<Millis>,
+    /// 95th percentile of `ready_at`, as quoted on arrival. The kitchen records it for at most one order per second.
+    pub quoted_p95_at: Option<Millis>,
+}
+
+impl OrderResult {
+    /// Returns the time between the first and the last packed pizza. None for a single pizza or an unfinished order.
+    pub fn measure_spread_ms(&self) -> Option<Millis> {
+        Some(self.ready_at.filter(|_| self.pizzas > 1)? - self.first_packed_at?)
+    }
 }
 
 /// Outcome of a run. Times are in milliseconds.
@@ -82,6 +93,14 @@ pub struct Outcome {
     pub flow_p50_ms: Millis,
     /// 95th percentile of the time from an order's arrival until it is ready.
     pub flow_p95_ms: Millis,
+    /// Median time between the first and the last packed pizza, for orders with several pizzas.
+    pub spread_p50_ms: Millis,
+    /// 90th percentile of that time.
+    pub spread_p90_ms: Millis,
+    /// Orders that were ready by their quoted 95th percentile.
+    pub quotes_kept: u64,
+    /// Orders that were ready later.
+    pub quotes_missed: u64,
     /// Orders that were ready in time.
     pub promises_kept: usize,
     pub device_failures: u64,
@@ -115,8 +134,19 @@ impl Tally {
             }
             _ => {
                 let promised_at = kitchen.order(&id).map_or(now, |o| o.promised_at);
+                let quoted_p95_at = kitchen.order(&id).and_then(|o| o.quoted_p95_at);
                 let pizzas = arrival.items.len();
-                self.orders.insert(id, OrderResult { placed_at: now, promised_at, ready_at: None, pizzas });
+                self.orders.insert(
+                    id,
+                    OrderResult {
+                        placed_at: now,
+                        promised_at,
+                        ready_at: None,
+                        pizzas,
+                        first_packed_at: None,
+                        quoted_p95_at,
+                    },
+                );
             }
         }
     }
@@ -127,7 +157,12 @@ impl Tally {
                 Event::PizzaDiscarded { reason, .. } => {
                     *self.remade_by.entry(word(reason)).or_insert(0) += 1;
                 }
-                Event::PizzaChanged { to: PizzaState::Packed, .. } => self.last_packed = now,
+                Event::PizzaChanged { to: PizzaState::Packed, order, .. } => {
+                    self.last_packed = now;
+                    if let Some(order) = self.orders.get_mut(order) {
+                        order.first_packed_at.get_or_insert(now);
+                    }
+                }
                 Event::OrderChanged { order, status: OrderStatus::Ready } => {
                     if let Some(order) = self.orders.get_mut(order) {
                         order.ready_at = Some(now);
@@ -150,6 +185,8 @@ impl Tally {
         let orders: Vec<OrderResult> = self.orders.into_values().collect();
         let mut flows: Vec<Millis> = orders.iter().filter_map(|o| Some(o.ready_at? - o.placed_at)).collect();
         flows.sort_unstable();
+        let mut spreads: Vec<Millis> = orders.iter().filter_map(OrderResult::measure_spread_ms).collect();
+        spreads.sort_unstable();
         let hours = makespan_ms.max(1) as f64 / 3_600_000.0;
         Outcome {
             line: plan.line.to_string(),
@@ -170,6 +207,10 @@ impl Tally {
             one_more_gives_percent: steady.map_or(0.0, |s| s.gain_permille as f64 / 10.0),
             flow_p50_ms: quantile(&flows, 50),
             flow_p95_ms: quantile(&flows, 95),
+            spread_p50_ms: quantile(&spreads, 50),
+            spread_p90_ms: quantile(&spreads, 90),
+            quotes_kept: kitchen.meta().calibration.kept,
+            quotes_missed: kitchen.meta().calibration.missed,
             promises_kept: orders.iter().filter(|o| o.ready_at.is_some_and(|at| at <= o.promised_at)).count(),
             device_failures: self.device_failures,
             busy_percent: busy(plan, &spans, now.max(1)),

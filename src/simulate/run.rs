@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 use crate::kitchen::rows::{self, InMemory};
 use crate::kitchen::{
     Applied, AttemptId, Command, Content, Decision, Entry, Instruction, InstructionId, Kitchen, Life, Millis, NewOrder,
-    Op, PizzaId, Question, Reply, Report, Rules,
+    Op, PizzaId, Question, Reply, Report,
 };
 
 use super::plan::Plan;
@@ -101,8 +101,8 @@ impl<'a> Simulation<'a> {
     /// Takes charge, applies the settings and the menu, registers the devices, and schedules the orders.
     fn open(&mut self) {
         self.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
-        self.apply(Command::RaiseRules { to: Rules::NEWEST });
-        self.apply(Command::Configure { settings: self.plan.settings.clone() });
+        self.apply(Command::RaiseRules { to: self.plan.rules });
+        self.apply(Command::Configure { settings: self.plan.settings.under(self.plan.rules) });
         for recipe in self.plan.menu.clone() {
             self.apply(Command::PutRecipe { recipe });
         }
@@ -164,6 +164,8 @@ impl<'a> Simulation<'a> {
                 self.schedule_failure(machine);
             }
             Event::Answer(incident) => self.answer_incident(incident),
+            // An earlier deadline has replaced this one.
+            Event::Deadline if self.deadline_at.is_none_or(|at| at > self.now) => {}
             Event::Deadline => {
                 self.deadline_at = None;
                 self.apply(Command::DeadlinesDue);

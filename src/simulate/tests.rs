@@ -92,3 +92,22 @@ fn conveyor_is_limited_by_spacing_and_drops_pizzas_only_if_robots_fail() {
     let outcome = run(&plan);
     assert!(outcome.packed == 40 && outcome.burnt == 0 && outcome.remade_by.contains_key("DROPPED"), "{outcome:?}");
 }
+
+#[test]
+fn noisy_line_stays_near_bound_without_burning() {
+    let mut plan = plan("6/10/3", 100);
+    (plan.noise_permille, plan.settings.n_minus_one) = (100, NMinusOne::Priced);
+    let outcome = run(&plan);
+    assert!(outcome.makespan_by_bound < 1.15 && outcome.burnt <= 1, "{} {}", outcome.makespan_by_bound, outcome.burnt);
+}
+
+#[test]
+fn orders_at_life_speed_are_ready_together_and_as_quoted() {
+    let mut plan = Plan::new("2/4/2".parse().expect("the text describes a line"), built_in_menu());
+    let rate = arrivals::Rate { pizzas_per_hour: 57.6, span_ms: 12 * 3_600_000, peak: 1.0, items_max: 4 };
+    (plan.arrivals, plan.noise_permille) = (arrivals::at_rate(&plan.menu, rate, 1), 100);
+    let outcome = run(&plan);
+    assert!(outcome.spread_p90_ms <= 120_000, "{}", outcome.spread_p90_ms);
+    let kept_percent = 100 * outcome.quotes_kept / (outcome.quotes_kept + outcome.quotes_missed);
+    assert!((95..=98).contains(&kept_percent), "{kept_percent}");
+}

@@ -17,6 +17,7 @@ pub struct World {
     shelves: BTreeMap<Place, Content>,
     pub chance: Chance,
     noise_permille: u64,
+    has_timed_bakes: bool,
     bad_permille: u64,
     /// Finished and interrupted tasks of all devices.
     pub spans: Vec<Span>,
@@ -42,7 +43,16 @@ impl World {
         let by_id = machines.iter().enumerate().map(|(n, m)| (m.id.clone(), n)).collect();
         let chance = Chance::new(plan.seed);
         let (noise_permille, bad_permille) = (plan.noise_permille, plan.failures.bad_permille);
-        Self { machines, by_id, shelves: BTreeMap::new(), chance, noise_permille, bad_permille, spans: Vec::new() }
+        Self {
+            machines,
+            by_id,
+            shelves: BTreeMap::new(),
+            chance,
+            noise_permille,
+            has_timed_bakes: plan.has_timed_bakes,
+            bad_permille,
+            spans: Vec::new(),
+        }
     }
 
     /// Returns the index of a device in `machines`.
@@ -87,7 +97,8 @@ impl World {
     fn start(&mut self, number: usize, attempt: AttemptId, now: Millis) -> Started {
         let takes_ms = {
             let task = &self.machines[number].tasks[&attempt].task;
-            task.params.travel_ms.unwrap_or_else(|| self.chance.about(task.params.ms, self.noise_permille))
+            let timer_ms = (self.has_timed_bakes && task.action == Action::Bake).then_some(task.params.ms);
+            task.params.travel_ms.or(timer_ms).unwrap_or_else(|| self.chance.about(task.params.ms, self.noise_permille))
         };
         let machine = &mut self.machines[number];
         let work = machine.tasks.get_mut(&attempt).expect("this task was listed as able to start");

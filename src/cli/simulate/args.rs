@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use crate::kitchen::Millis;
-use crate::kitchen::recipe::{NMinusOne, Settings};
+use crate::kitchen::recipe::{BURN_PRICE, BURN_PRICE_MAX, NMinusOne, Settings};
 use crate::simulate::LinePlan;
 use crate::simulate::plan::Failures;
 
@@ -23,8 +23,12 @@ pub struct Args {
     /// Policy for limiting oven occupancy to tolerate a robot failure
     ///
     /// To compare several policies, separate them with commas.
-    #[arg(long, value_name = "POLICIES", value_enum, default_value = "strict", value_delimiter = ',')]
+    #[arg(long, value_name = "POLICIES", value_enum, default_value = "priced", value_delimiter = ',')]
     policy: Vec<Policy>,
+    /// Pizzas of output to give up to avoid one burnt pizza
+    #[arg(long, value_name = "PIZZAS", default_value_t = BURN_PRICE,
+        value_parser = clap::value_parser!(u32).range(1..=i64::from(BURN_PRICE_MAX)))]
+    pub burn_price: u32,
     /// Menu to use: built-in, reference, or a TOML file [default: built-in]
     ///
     /// The reference menu has 150 recipes with random times, which depend on the seed. A file must contain [[menu.recipes]].
@@ -67,6 +71,9 @@ pub struct Args {
     /// Vary the duration of each action by up to this percentage
     #[arg(long, value_name = "PERCENT", default_value = "0", value_parser = within::<0, 90>)]
     pub noise: f64,
+    /// End each bake with a timer, so that --noise skips ovens
+    #[arg(long)]
+    pub timed_bakes: bool,
     /// Mean time between failures of each robot, in minutes [default: no failures]
     #[arg(long, value_name = "MINUTES", value_parser = within::<0, 1_000_000>)]
     pub robots_mtbf_min: Option<f64>,
@@ -106,6 +113,8 @@ pub enum Policy {
     Shelf,
     /// Reserve capacity to finish every pizza in time if one robot fails
     Strict,
+    /// Reserve as much as --burn-price justifies at the observed failure rate
+    Priced,
 }
 
 impl Policy {
@@ -115,6 +124,7 @@ impl Policy {
             Self::Off => "off",
             Self::Shelf => "shelf",
             Self::Strict => "strict",
+            Self::Priced => "priced",
         }
     }
 }
@@ -125,6 +135,7 @@ impl From<Policy> for NMinusOne {
             Policy::Off => Self::Off,
             Policy::Shelf => Self::Shelf,
             Policy::Strict => Self::Strict,
+            Policy::Priced => Self::Priced,
         }
     }
 }

@@ -121,6 +121,7 @@ fn plan(args: &Args, scenario: &Scenario, line: LinePlan, policy: Policy, seed: 
     let arrivals = scenario.orders.arrivals(&menu, seed)?;
     let settings = Settings {
         n_minus_one: policy.into(),
+        burn_price: args.burn_price,
         promise_ms: args.promise_ms(),
         // Accept every order, because the simulation measures how long the orders take.
         open_pizzas_max: 1_000_000,
@@ -134,7 +135,15 @@ fn plan(args: &Args, scenario: &Scenario, line: LinePlan, policy: Policy, seed: 
     };
     let failures = args.failures();
     let noise_permille = args.noise_permille();
-    Ok(Plan { arrivals, settings, failures, noise_permille, seed, ..Plan::new(line, menu) })
+    Ok(Plan {
+        arrivals,
+        settings,
+        failures,
+        noise_permille,
+        seed,
+        has_timed_bakes: args.timed_bakes,
+        ..Plan::new(line, menu)
+    })
 }
 
 /// Total progress of all runs, in pizzas. The bar is printed to standard error, and hidden if that is not a terminal.

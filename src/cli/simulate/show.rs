@@ -63,6 +63,10 @@ pub struct Row {
     one_more_gives_percent: f64,
     flow_p50_ms: f64,
     flow_p95_ms: f64,
+    spread_p50_ms: f64,
+    spread_p90_ms: f64,
+    /// Share of the orders that were ready by their quoted 95th percentile. None if no order was quoted.
+    quotes_kept_percent: Option<f64>,
     promises_kept_percent: f64,
     device_failures: f64,
     busy_percent: BTreeMap<&'static str, f64>,
@@ -177,7 +181,7 @@ impl About {
 }
 
 /// Column headers. Units are printed in the cells.
-const HEAD: [&str; 14] = [
+const HEAD: [&str; 16] = [
     "LINE",
     "N-1",
     "PACKED",
@@ -189,7 +193,9 @@ const HEAD: [&str; 14] = [
     "LIMIT",
     "BOTTLENECK",
     "READY P50/P95",
+    "SPREAD P50/P90",
     "IN TIME",
+    "BY QUOTE",
     "BUSY B/O/A",
     "SPEED",
 ];
@@ -199,6 +205,7 @@ impl Row {
         let first = &runs[0];
         let pizzas = |o: &Outcome| o.order_results.iter().map(|order| order.pizzas).sum::<usize>() as f64;
         let busy = |stage: &'static str| (stage, mean(runs, |o| o.busy_percent.get(stage).copied().unwrap_or(0.0)));
+        let quoted = mean(runs, |o| (o.quotes_kept + o.quotes_missed) as f64);
         let took: f64 = runs.iter().map(|run| run.took.as_secs_f64()).sum();
         Self {
             line: first.outcome.line.clone(),
@@ -218,6 +225,9 @@ impl Row {
             one_more_gives_percent: mean(runs, |o| o.one_more_gives_percent),
             flow_p50_ms: mean(runs, |o| o.flow_p50_ms as f64),
             flow_p95_ms: mean(runs, |o| o.flow_p95_ms as f64),
+            spread_p50_ms: mean(runs, |o| o.spread_p50_ms as f64),
+            spread_p90_ms: mean(runs, |o| o.spread_p90_ms as f64),
+            quotes_kept_percent: (quoted > 0.0).then(|| 100.0 * mean(runs, |o| o.quotes_kept as f64) / quoted),
             promises_kept_percent: mean(runs, |o| 100.0 * o.promises_kept as f64 / o.orders.max(1) as f64),
             device_failures: mean(runs, |o| o.device_failures as f64),
             busy_percent: ["before", "ovens", "after"].into_iter().map(busy).collect(),
@@ -248,7 +258,9 @@ impl Row {
             format!("{:.1}/h", self.limit_per_hour),
             format!("{}, one more +{:.0}%", self.bottleneck, self.one_more_gives_percent),
             format!("{} / {} min", minutes(self.flow_p50_ms), minutes(self.flow_p95_ms)),
+            format!("{} / {} min", minutes(self.spread_p50_ms), minutes(self.spread_p90_ms)),
             format!("{:.0}%", self.promises_kept_percent),
+            self.quotes_kept_percent.map_or("-".to_owned(), |percent| format!("{percent:.0}%")),
             format!("{:.0}/{:.0}/{:.0}%", busy("before"), busy("ovens"), busy("after")),
             format!("{:.0} x", self.times_real_time),
         ]

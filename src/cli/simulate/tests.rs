@@ -57,7 +57,7 @@ fn invalid_arguments_are_rejected_with_hint() {
 fn default_run_has_80_percent_load() {
     let all = json(&[]);
     let row = &all["rows"][0];
-    assert_eq!((&row["line"], &row["policy"]), (&"2/4/2".into(), &"strict".into()));
+    assert_eq!((&row["line"], &row["policy"]), (&"2/4/2".into(), &"priced".into()));
     let (packed, limit) = (row["packed"].as_f64().unwrap(), row["limit_per_hour"].as_f64().unwrap());
     assert_eq!(all["runs"].as_array().unwrap().len(), 10);
     // The mean of ten runs has a standard deviation of five pizzas.
@@ -99,7 +99,7 @@ fn menu_file_is_loaded_and_validated() {
     let (menu, orders, svg) = (path(&menu), path(&orders), path(&svg));
     let all = json(&["--menu", &menu, "--orders", &orders, "--svg", &svg]);
     assert_eq!((&all["rows"][0]["packed"], &all["runs"][0]["orders"]), (&3.0.into(), &2.into()));
-    assert!(std::fs::read_to_string(&svg).unwrap().contains("Line 2/4/2, N-1 policy strict, seed 1"));
+    assert!(std::fs::read_to_string(&svg).unwrap().contains("Line 2/4/2, N-1 policy priced, seed 1"));
     let wrong = |name: &str, text: &str| {
         std::fs::write(dir.path().join(name), text).unwrap();
         format!("{:#}", Menu::read(&path(&dir.path().join(name))).err().unwrap())

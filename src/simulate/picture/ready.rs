@@ -1,5 +1,5 @@
 //! The lower chart: one point for each order. The horizontal position shows when the order was ready, and the height shows how long it
-//! took. A dash marks the promised time.
+//! took. A dash marks the promised time. A bar below the point shows how long the first packed pizza waited for the last one.
 
 use crate::kitchen::Millis;
 
@@ -7,6 +7,7 @@ use super::super::result::{OrderResult, Outcome};
 use super::{FAILED, LEFT, READY, Scale, clock, escaped, line, text};
 
 const KEPT: &str = "#2f7d32";
+const SPREAD: &str = "#4e79a7";
 const PROMISE: &str = "#7a7a7a";
 
 /// Draws the chart below `top`.
@@ -32,6 +33,10 @@ pub fn draw(outcome: &Outcome, scale: Scale, top: f64) -> String {
         if promised <= highest {
             drawn += &line(x - 4.0, y(promised), x + 4.0, y(promised), PROMISE);
         }
+        if let Some(spread_ms) = order.measure_spread_ms() {
+            let took_ms = ready_at - order.placed_at;
+            drawn += &line(x, y(took_ms - spread_ms), x, y(took_ms), SPREAD);
+        }
         drawn += &point(order, ready_at, x, y(ready_at - order.placed_at));
     }
     drawn
@@ -41,7 +46,9 @@ fn caption(outcome: &Outcome, ready: usize) -> String {
     let (kept, all) = (outcome.promises_kept, outcome.orders);
     let never = if ready < all { format!(", {} never ready", all - ready) } else { String::new() };
     format!(
-        "Minutes from an order's arrival until it is ready (green: in time, red: late, dash: promised): {kept} of {all} in time{never}"
+        "Minutes from an order's arrival until it is ready (green: in time, red: late, dash: promised, bar: first to last pizza): \
+         {kept} of {all} in time{never}, spread {} at p90",
+        clock(outcome.spread_p90_ms)
     )
 }
 
