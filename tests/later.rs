@@ -1,4 +1,4 @@
-//! Measures how punctual orders for later are: the real state machine and scheduler, with real recipe times, at 80% load.
+//! Measures how punctual scheduled orders are at 80% load. Uses the real state machine, scheduler and recipe times.
 
 use brigade::kitchen::recipe::built_in_menu;
 use brigade::simulate::arrivals::{Rate, at_rate};

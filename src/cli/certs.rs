@@ -20,7 +20,7 @@ use crate::tls::{CA, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA};
 /// Certificates that expire within this many days are renewed.
 const RENEW_DAYS: i64 = 60;
 
-/// File name of the key of the replicas' CA.
+/// Name of the key file for the replicas' CA.
 const PEERS_CA_KEY: &str = "peers-ca.key";
 
 #[derive(clap::Args)]

@@ -54,7 +54,7 @@ pub struct Args {
     /// Directory that records occupied lanes [default: ~/.local/state/brigade]
     #[arg(long, value_name = "DIR")]
     state_dir: Option<PathBuf>,
-    /// Stop the HTTP machine of a killed adapter
+    /// Stop an HTTP-controlled machine after its adapter has been killed
     #[arg(long, hide = true)]
     last_stop: bool,
 }

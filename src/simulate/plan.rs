@@ -25,7 +25,8 @@ impl LinePlan {
         let Some(belt) = self.conveyor else {
             return limit::steady_rate(&pizzas.iter().collect(), line(self.ovens * self.slots_per_oven));
         };
-        // An entry acts like one slot that is occupied for the spacing and one transfer. The formula adds two transfers.
+        // Model the conveyor's entry as one slot that is occupied for the spacing plus one transfer. The formula adds two transfers, so
+        // subtract one here.
         let at_entry = |r: &Recipe| Recipe { bake_ms: belt.spacing_ms.saturating_sub(r.transfer_ms), ..r.clone() };
         let pizzas: Vec<Recipe> = pizzas.iter().map(at_entry).collect();
         limit::steady_rate(&pizzas.iter().collect(), line(self.ovens))

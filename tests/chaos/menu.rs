@@ -1,4 +1,4 @@
-//! Tests sold-out marks and stock across failovers. The history's checker judges every response.
+//! Tests sold-out marks and stock across failovers. The history checker validates every response.
 
 use brigade_check_history::{Answer, Ask, MenuAsk, Need};
 use reqwest::Method;

@@ -16,7 +16,7 @@ use crate::harness::{Brokers, Plan, TestKitchen};
 /// The second-newest rules version.
 const PREVIOUS: u32 = Rules::NEWEST.0 - 1;
 
-/// Rules version of the last release, which lacks the request in `send_new_request`.
+/// Rules version of the last release, which does not support the request that `send_new_request` sends.
 const RELEASED: u32 = Rules::SAFE_FOOD.0 - 1;
 
 fn rules_version(kitchen: &TestKitchen) -> u64 {

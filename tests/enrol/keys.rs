@@ -113,7 +113,8 @@ fn tablet_with_key_rejects_other_signer() {
     site.wait_for_log("ann.log", "matches no trusted key");
 }
 
-/// The device tries its brokers in order, so it would reach the plain address before the last one.
+/// The device tries its brokers in order. If it allowed unencrypted connections, it would connect to the plain broker before the TLS
+/// broker.
 #[test]
 fn device_with_tls_never_uses_plain_broker() {
     let site = Site::new();

@@ -71,7 +71,7 @@ impl Site {
         self.runtime.block_on(from.publisher.publish_acknowledged(publication.retained(leaf == "ctl/leader"))).is_ok()
     }
 
-    /// Returns the next message that is `wanted`, parsed and as it was sent.
+    /// Returns the next message that matches `wanted`, both parsed and as raw bytes.
     fn overhear(&self, client: &mut Client, wanted: impl Fn(&Value) -> bool) -> (Value, Vec<u8>) {
         let find = async {
             loop {
@@ -112,7 +112,7 @@ impl Site {
                 sign(&own_key, &format!("brigade/v1/k1/{leaf}"), message.to_string().as_bytes(), u64::MAX),
             );
         }
-        // This message exceeds the clients' packet limit, and must not cost them their connections.
+        // This message exceeds the clients' packet limit, but must not disconnect them.
         self.send(thief, "ctl/leader", vec![b' '; 100_000]);
         self.wait_for_log("node.log", "Ignored a ctl/leader message");
         self.direct_kitchen("resume");
@@ -205,7 +205,7 @@ fn stolen_broker_cannot_end_hold_by_replay_after_reboot() {
     assert!(site.runtime.block_on(async { line.crash(&"robot1".parse().unwrap()) }));
     site.overhear(&mut thief, |m| m["cond"] == "HELD" && m["boot"] != state["boot"]);
     assert!(site.send(&thief, "all/cmd", replay));
-    // An authentic new epoch shows when the robot has processed the replay.
+    // Announce a new epoch with a valid signature. Once the robot adopts it, the robot must have processed the replay too.
     let epoch = resume["epoch"].as_u64().unwrap() + 1;
     let leader =
         json!({ "v": 1, "epoch": epoch, "node": 1, "st": "DOWN", "brokers": [], "cluster": resume["cluster"] });
@@ -261,7 +261,7 @@ fn malformed_message_disconnects_only_its_sender() {
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
     };
-    // These are a reason string and a session expiry interval. The victim receives only the sender's will.
+    // The properties encode a reason string and a session expiry interval. The victim receives only the sender's will message.
     for properties in ["041f000161", "051100000001"] {
         assert_eq!(send("brigade/v1/k1/evil/cmd", properties), "disconnected\n");
         assert_eq!(site.received(&mut victim, 1), ["evil/cmd"]);

@@ -1,4 +1,4 @@
-//! Follows one order for later from the backend to the counter, with changes on both sides.
+//! Follows a scheduled order from the backend to the counter, with changes made in both the backend and the kitchen.
 
 use brigade::clock::wall_ms;
 use brigade::web::rfc3339;

@@ -97,8 +97,8 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         let page = call(&router, "GET", "/v1/audit", None).await;
         let new: Vec<&Value> =
             page["items"].as_array().unwrap().iter().take_while(|r| r["number"].as_u64() > Some(known)).collect();
-        // Backend exchanges are audited only if they assign orders, and this one assigns none.
-        // A pizza's cancellation is recorded under its order, and this pizza has none.
+        // Backend exchanges are audited only if they assign orders, and this one does not. A pizza's cancellation is recorded under its
+        // order, but this pizza has no order.
         let is_read =
             method == "GET" || ["/v1/quotes", "/v1/backend/exchange", "/v1/pizzas/{id}/cancellation"].contains(&path);
         assert_eq!(new.is_empty(), is_read, "{method} {path}: {new:?} for {answer}");

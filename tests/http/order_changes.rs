@@ -1,4 +1,4 @@
-//! Tests orders for later, their names, and changes to orders, over HTTP and on the command line.
+//! Tests scheduled orders, order names and order changes, over HTTP and on the command line.
 
 use brigade::clock::wall_ms;
 use brigade::web::rfc3339;

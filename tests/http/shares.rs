@@ -23,7 +23,7 @@ async fn add_viewer(kitchen: &Kitchen) -> String {
     added["token"].as_str().unwrap().to_owned()
 }
 
-/// Starts an API with few connections, none of which times out during a test.
+/// Starts an API with a low connection limit. No connection times out during a test.
 async fn serve_small_api(kitchen: &Kitchen, stop: &CancellationToken) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();

@@ -1,4 +1,4 @@
-//! Tests what the thief of one API token can't do: move a held device, exceed the bake limit, add a token, or make an order vanish.
+//! Tests that a stolen API token can't be used to move a held device, exceed the bake limit, add a token, or make an order vanish.
 
 use brigade::http::access::{RULES, hash};
 use brigade::kitchen::{Command, Op, Role};
@@ -40,7 +40,7 @@ async fn try_every_route(site: &Site, thief: &User, check: impl Fn(&str)) {
     for (method, route, _) in RULES.into_iter().filter(|(method, ..)| *method != "GET") {
         let id = if route.starts_with("/v1/devices") { "a1" } else { id_in(route) };
         let sent = if route == EXCHANGE { exchange("v", json!(1)) } else { body(method, route, &settings) };
-        // Without the robot, nothing would move even if the hold ended.
+        // Skip the routes that take the robot out of service. Without the robot, nothing would move even if the hold ended.
         if !route.ends_with("/retire") && route != "/v1/devices/{id}/maintenance" {
             thief.ask(method, &route.replace("{id}", id), sent).await;
             check(route);
@@ -133,7 +133,7 @@ async fn outcome_acknowledged_by_thief_is_reported_again() {
     let last = site.node().with_kitchen(|k| k.meta().feed_last);
     thief.ask("PUT", EXCHANGE, exchange("acknowledged", last.into())).await;
     assert_eq!(site.root.read("/v1/kitchen").await["feed_waiting"], 0);
-    // The real backend repeats each assignment that the kitchen does not hold.
+    // The real backend resends any assignment that the kitchen does not have.
     assign_remote_order(&site).await;
     assert!(site.root.read(EXCHANGE).await["outcomes"].to_string().contains("the backend took it back"));
 }

@@ -49,7 +49,7 @@ async fn send_once(options: Options, url: &str) -> SendResult {
     Sender::new(options).unwrap().send_message(&Job { webhook, delivery: Delivery::default() }).await
 }
 
-/// DNS rebinding: a name that passed the registration now resolves to an internal address.
+/// Simulates DNS rebinding, in which a name that was accepted at registration now resolves to an internal address.
 #[tokio::test]
 async fn sender_checks_address_again_and_follows_no_redirect() {
     let receiver = Receiver::start(307).await;
@@ -85,7 +85,7 @@ async fn secret_is_shown_once_and_shop_gets_only_own_orders() {
     admin.post("/v1/webhooks/w/redelivery", json!({ "number": 99 })).await.problem(404, "unknown-delivery");
 }
 
-/// Starts three controllers, with a proxy in their environment that does not exist. Also returns their API addresses.
+/// Starts three controllers whose environment points to a non-existent proxy. Also returns their API addresses.
 fn start_controllers(dir: &Path) -> ([Process; 3], String) {
     let (apis, brokers) = ([(); 3].map(|()| free_address()), [(); 3].map(|()| free_address()));
     let nodes = [1, 2, 3].map(|id| json!({ "id": id, "peer": free_address(), "api": apis[id - 1] }));

@@ -15,7 +15,7 @@ impl Site {
         self.environment.insert(node, variables.into());
     }
 
-    /// Restarts nodes at new addresses that no file mentions.
+    /// Restarts nodes at new addresses that are not in any configuration file.
     fn move_unannounced(&mut self, nodes: &[u64], host: &str) {
         let moved: Vec<_> = nodes.iter().map(|node| (*node, reserve_on(host))).collect();
         nodes.iter().for_each(|node| self.kill(*node));

@@ -39,7 +39,7 @@ impl Arm {
         Instant::now() < self.read_record().moves_until
     }
 
-    /// Returns the line of a `[[device]]` table that reaches this arm.
+    /// Returns the line in a `[[device]]` table that connects the adapter to this arm.
     pub fn describe_form(&self, form: &str) -> String {
         let bridge = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/robot/bridge.py");
         match form {

@@ -1,4 +1,4 @@
-//! Tests an oven without a sensor, which learns its content from its robots.
+//! Tests an oven without a sensor, whose contents are inferred from its robots' actions.
 
 use brigade::protocol::{Action, After, Mode, TaskStart, TaskState};
 

@@ -1,4 +1,4 @@
-//! Tests how a lane without a sensor learns that a person has emptied it.
+//! Tests how a lane without a sensor is marked empty after a person has cleared it.
 
 use brigade::protocol::{Action, Cmd, CommandResult, InstructionId, Leaf, Op, Topic};
 
@@ -15,7 +15,7 @@ fn answered_incident_empties_gripper_without_sensor() {
     robot.args(["--kitchen", &kitchen.node.kitchen, "--state-dir"]).arg(kitchen.dir.path());
     let _robot = Process::start(robot, &kitchen.dir.path().join("robot.log"));
     let find_incident = || kitchen.get("/v1/incidents").body["items"][0]["id"].as_u64().map(|id| id.to_string());
-    // The incident returns if it is answered before the new kitchen has raised its rules version.
+    // The incident is raised again if it is answered before the new kitchen has upgraded its rules version.
     wait_for("the gripper to be empty", || {
         if let Some(id) = find_incident() {
             run(brigade(&[

@@ -1,4 +1,4 @@
-//! Runs the conformance kit against the adapter, with `--still` answered by the machine.
+//! Runs the conformance kit against the adapter. The `--still` command queries the machine.
 
 use brigade::protocol::signature::SigningKey;
 use brigade::tls::Dialer;

@@ -1,4 +1,4 @@
-//! Tests broken programs and servers. Each must cause a clear failure, which is reported only after a stop.
+//! Tests broken programs and servers. Each must cause a clear failure, which is reported only after the machine has been stopped.
 
 use std::io::Write;
 use std::sync::mpsc;

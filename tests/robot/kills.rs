@@ -31,7 +31,7 @@ async fn kill_repeatedly(form: &str, kills: u32, seed: u64) {
     let mut rig = Rig::start(&format!("{ROBOT}{}", arm.describe_form(form)), "");
     let mut controller = rig.connect_controller().await;
     for kill in 0..kills {
-        // Every third kill can hit the startup. The others wait for a motion, however slow this computer is.
+        // Every third kill may happen during startup. The others happen only after a motion has begun, even on a slow computer.
         if kill % 3 != 1 {
             start_motion(&mut controller, &arm, if kill % 3 == 0 { ENDLESS_MS } else { 30 }).await;
         }
@@ -50,7 +50,7 @@ async fn kill_repeatedly(form: &str, kills: u32, seed: u64) {
 async fn start_motion(controller: &mut Controller, arm: &Arm, ms: u64) {
     let (before, mut boot) = (arm.read_record().motions, None);
     for _ in 0..12 {
-        // The latest state may be that of a killed adapter, so each new boot gets the task.
+        // The latest state may come from an adapter that has since been killed, so resend the task after each new boot.
         let find_boot = |c: &Controller| c.states.get("arm").filter(|s| s.mode == Mode::Automatic).map(|s| s.boot);
         let has_moved = || arm.read_record().motions > before;
         let changed = controller.until("a new boot", |c| find_boot(c).filter(|found| Some(*found) != boot));
@@ -114,7 +114,7 @@ async fn ineffective_stop_command_causes_recorded_overlap() {
 
 #[tokio::test]
 async fn killed_adapter_without_successor_kills_script_and_runs_stop() {
-    // The stop can take the lock only if the action's processes are gone.
+    // The stop command can acquire the lock only after the action's processes have exited.
     let script =
         "case $1 in stop) flock busy echo stop >>calls;; *) flock busy sh -c 'echo move >>calls; sleep 120';; esac";
     let mut rig = Rig::start(&format!("{ROBOT}exec = 'sh machine.sh'"), script);

@@ -1,11 +1,11 @@
-//! Tests the path of options and notes from an order to a robot's script, and of hopper levels back to the API.
+//! Tests that an order's options and notes reach a robot's script, and that hopper levels reach the API.
 
 use brigade::protocol::{dish, item};
 use serde_json::{Value, json};
 
 use crate::process::{Kitchen, Process, brigade, run, wait_for};
 
-/// Deliberately careless: it evaluates the guest's notes.
+/// A deliberately unsafe script that evaluates the guest's notes.
 const SCRIPT: &str = r#"[ "$1" = prep ] || exit 0
 eval "echo $DEVICE_NOTE $DEVICE_ORDER_NOTE" >notes
 echo '{"hoppers": {"cheese": 900.5, "ham": -3, "broken": null}}'

@@ -17,7 +17,7 @@ impl Kitchen {
         wait_for("the cluster ID", || self.get("/v1/kitchen").body["cluster_id"].as_str().map(str::to_owned))
     }
 
-    /// Starts the devices, and waits until each one names this cluster. Before its first lease, a device accepts any cluster.
+    /// Starts the devices, and waits until each one reports this cluster's ID. Before its first lease, a device accepts any cluster.
     fn with_bound_devices(self) -> Self {
         let kitchen = self.with_devices();
         let (id, count) = (kitchen.read_id(), kitchen.devices().len());

@@ -1,4 +1,4 @@
-//! Tests the return of retired devices.
+//! Tests retired devices that reconnect.
 
 use crate::process::{Kitchen, wait_for};
 

@@ -1,4 +1,4 @@
-//! Tests the options of a thief who has copied the certificate directory of node 3, and the remedies: the cluster secret and revocation.
+//! Tests attacks with a stolen copy of node 3's certificate directory, and how the cluster secret and revocation counter them.
 
 use std::io;
 use std::path::Path;
@@ -34,7 +34,7 @@ fn load_secret(site: &Path, is_optional: bool) -> Option<ClusterSecret> {
     Some(ClusterSecret::load(&site.join("certs/cluster-secret"), is_optional).unwrap())
 }
 
-/// Returns a wrong secret. Its owner accepts every peer.
+/// Returns a wrong cluster secret. It is marked optional, so a node that uses it accepts every peer.
 fn guess_secret(site: &Path) -> Option<ClusterSecret> {
     Some(ClusterSecret::load(&write(site, "guess", &"x".repeat(32)), true).unwrap())
 }
@@ -87,7 +87,7 @@ async fn stolen_certificate_cannot_pose_as_replica() {
     }
 }
 
-/// Connects as the thief, and sends `proof` or else the server's own proof. Returns the server's error.
+/// Connects as the thief and sends `proof`. If `proof` is None, echoes the server's own proof. Returns the server's error.
 async fn send_proof(site: &Path, proof: Option<[u8; 32]>) -> Option<io::ErrorKind> {
     let ((client, server), replica) = (open_sockets().await, load_replica(site, 1));
     let connector = TlsConnector::from(load_node(site, 3, guess_secret(site)).peers.config());

@@ -1,4 +1,5 @@
-//! The additional duties of a conveyor oven: a bake fails if the belt stops, and a pizza that no robot takes falls off the end.
+//! Handles the failures specific to conveyor ovens. A bake fails if the belt stops, and a pizza falls off the end unless a robot takes
+//! it.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +15,7 @@ fn find_exit_time(panel: &Panel) -> Option<Duration> {
     panel.facts.conveyor.map(|belt| Duration::from_millis(belt.exit_ms))
 }
 
-/// Returns once the belt may have stopped. Never returns for other devices.
+/// Waits for any sign that the belt has stopped. Never returns if the device is not a conveyor.
 pub(crate) async fn wait_for_standstill(panel: &Panel) -> Failure {
     if find_exit_time(panel).is_none() {
         return std::future::pending().await;
@@ -28,7 +29,7 @@ pub(crate) async fn wait_for_standstill(panel: &Panel) -> Failure {
     }
 }
 
-/// Records that a pizza has reached the exit. Has no effect on other devices.
+/// Records that a pizza has reached the exit. Does nothing if the device is not a conveyor.
 pub(crate) fn record_arrival(panel: &Panel, lane: Lane) {
     if let Some(exit_time) = find_exit_time(panel) {
         panel.lanes.lock().schedule_fall(lane, Instant::now() + exit_time);

@@ -1,6 +1,6 @@
 //! Starts and stops the devices of a cell.
 //!
-//! All parts run in one Tokio task, so a session never sees half of a handover.
+//! Everything runs in one Tokio task, so a session never sees a partly recorded handover.
 
 use std::fs::{File, TryLockError};
 use std::path::Path;
@@ -24,7 +24,7 @@ use crate::worker::Worker;
 use crate::world::World;
 use crate::{Cell, Error, Machine};
 
-/// Longer than the programs of a killed adapter can run: 2 s to exit, and 10 s for the stop command.
+/// Must exceed the time that programs can keep running after their adapter is killed: 2 s to exit, plus 10 s for the stop command.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Time for a session to publish the end of its last task.
@@ -55,7 +55,7 @@ pub async fn run_cell(cell: &Cell, state_dir: &Path, shutdown: &CancellationToke
     join_all(devices).await.into_iter().collect()
 }
 
-/// Waits until no other adapter, and no program of an earlier one, controls the device.
+/// Waits until the device is no longer controlled by another adapter, or by a program that an earlier adapter started.
 async fn lock_device(id: &DeviceId, dir: &Path) -> Result<File, Error> {
     let describe = |source| Error::State { path: dir.to_owned(), source };
     brigade_net::files::create_private_directory(dir).map_err(describe)?;

@@ -56,7 +56,8 @@ impl Adapter {
         task
     }
 
-    /// A bake that waits behind a failing `heat_off` never reaches the oven. The session ignores the end of a task that has already ended.
+    /// Fails bakes that are queued behind a failing `heat_off`, because they would never reach the oven. If a task has already ended,
+    /// the session ignores the failure.
     fn fail_blocked_bakes(&mut self) {
         let blocked = self.latest_tasks.extract_if(.., |lane, _| self.panel.has_problem(Problem::HeatOff(*lane)));
         for (_, (attempt, cancel)) in blocked {
@@ -113,7 +114,7 @@ impl Device for Adapter {
         let preparing =
             (task.act.known() == Some(Action::Prep)).then(|| Hold { lane, pizza: Some(task.pizza.clone()) });
         let task = Box::new(self.set_times(task.clone()));
-        // A task must start now or never, because its lease expires. It can't wait for a stop to succeed.
+        // A task can't wait for a stop to succeed, because its lease could expire in the meantime.
         if *self.panel.needs_stop.borrow()
             || !self.send_work(lane, Work::Task { task, started_at: Instant::now(), cancel })
         {

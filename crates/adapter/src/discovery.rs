@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::Error;
 
-/// MQTT does not mark the end of the retained messages.
+/// How long to wait for retained messages. MQTT does not indicate when all of them have been sent.
 const LISTENING_TIME: Duration = Duration::from_millis(500);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 

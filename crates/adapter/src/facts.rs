@@ -7,7 +7,7 @@ use crate::config::is_robot;
 use crate::message::CONTROL_MS;
 use crate::{Error, Machine};
 
-/// Short, so that the kitchen plans with the recipe's times until it has measured the machine.
+/// Deliberately short, so that the kitchen plans with the recipe's times until it has measured the machine's speed.
 const TYPICAL_MS: Millis = 100;
 /// The protocol's limit (rule M5).
 const LONGEST_MS: Millis = 4 * 3_600_000;
@@ -32,9 +32,11 @@ pub(crate) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -
     Ok(facts)
 }
 
-/// Returns how long an action may run, so that its machine stands still within `max_ms`. The kitchen relies on this as proof.
+/// Returns how long an action may run if the machine is to stop within `max_ms`. After `max_ms`, the kitchen assumes that it has
+/// stopped.
 ///
-/// Only tests and old controllers allow less than `declared_ms`. Braking time is then never taken from the configured limit.
+/// Only tests and old controllers set `max_ms` below `declared_ms`. In that case, the braking time is subtracted from `declared_ms`,
+/// and the result is capped at `max_ms`.
 pub(crate) fn limit_motion_ms(kind: DeviceKind, declared_ms: Millis, max_ms: Millis) -> Millis {
     (max_ms.max(declared_ms) - find_braking_ms(kind)).min(max_ms)
 }

@@ -1,5 +1,5 @@
-//! Derives the content of a gripper, and of a slot without a sensor, from a robot's task. A lane that may contain a pizza must never count
-//! as empty.
+//! Infers from a robot's task whether its gripper, or an oven slot without a sensor, is occupied. A lane that may contain a pizza must
+//! never be treated as empty.
 
 use std::io;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ pub(crate) struct Handover {
     pub(crate) task: TaskStart,
     pub(crate) action: Action,
     device: Arc<Panel>,
-    /// The task's slot, if its oven depends on this robot.
+    /// The task's oven slot, if the oven relies on this robot to track its contents.
     slot: Option<(Arc<Panel>, Lane)>,
     world: World,
     is_complete: AtomicBool,
@@ -46,7 +46,7 @@ impl Handover {
 
     pub(crate) fn release_destination(&self) {
         if let Some((panel, lane)) = self.find_destination() {
-            // A file that can't be removed errs on the safe side.
+            // It is safe to ignore an error, because a leftover file only marks the lane as possibly occupied.
             let _ = panel.lanes.lock().expect_pizza(lane, None);
             *panel.preparing.lock() = None;
         }
@@ -103,7 +103,7 @@ impl Handover {
         if self.action == Action::Unload && holds == Some(true) {
             self.record_move();
         }
-        // If an oven has a sensor, the kitchen finds out whether a load has left the pizza in the gripper.
+        // If the oven has a sensor, the kitchen can tell whether the pizza is still in the gripper after a load.
         let is_checked = self.action == Action::Load && self.slot.is_none();
         let has_sensor = self.device.lanes.lock().source != Source::Memory;
         if is_transfer && holds.is_none() && !is_checked && !has_sensor {

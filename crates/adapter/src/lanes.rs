@@ -27,9 +27,9 @@ pub(crate) enum Source {
 pub(crate) enum Content {
     Empty,
     Pizza(Id),
-    /// An object without a name. An oven's session names it after the waiting bake.
+    /// An unidentified object. An oven's session assumes that it is the pizza for the pending bake.
     Object,
-    /// A transfer has failed, so a person must look.
+    /// A transfer has failed, so a person must check the lane.
     Uncertain,
 }
 
@@ -86,7 +86,8 @@ impl Lanes {
         fallen.for_each(|place| place.store_content(Content::Empty));
     }
 
-    /// Marks a slot whose bake has outlasted its window. The session watches only the windows of finished bakes.
+    /// Marks a slot whose bake is still running after its time window has ended. The session checks this window only for finished
+    /// bakes.
     pub(crate) fn mark_overdue(&mut self, lane: Lane) {
         if let Some(place) = self.places.get_mut(&lane) {
             place.is_overdue = place.content != Content::Empty;

@@ -1,6 +1,7 @@
-//! The adapter behind `brigade robot`. It speaks the device protocol, and asks the owner's program or HTTP server only for the motion.
+//! Implements `brigade robot`. The adapter handles the device protocol, so the owner's program or HTTP server only has to move the
+//! machine.
 //!
-//! It must never report that a task has ended, or start another one, while the machine may still be moving.
+//! The adapter must never report that a task has ended, or start another one, while the machine may still be moving.
 //! docs/devices/adapter.md describes the interface to the machine.
 //!
 //! A task passes from the session (`device`) to its lane's `worker`, which calls the machine through a `driver`. Results return through the

@@ -107,7 +107,7 @@ impl Message {
         self.failed.is_some() || self.done.unwrap_or(self.verdict.is_some())
     }
 
-    /// Interprets this message as the last one about a request.
+    /// Interprets this message as the final response to a request.
     pub(crate) fn into_answer(self) -> Answer {
         match self.failed.as_ref().map(Id::as_str).or((self.done == Some(false)).then_some("NOT_DONE")) {
             Some(code) => Err(Failure { holds: self.holds, ..Failure::new(code, self.detail.unwrap_or_default()) }),

@@ -1,4 +1,4 @@
-//! The adapter's knowledge of one machine. Workers and drivers write it, and the session reads it.
+//! The last known state of one machine. Workers and drivers update it, and the session reads it.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -17,9 +17,9 @@ pub(crate) struct Panel {
     /// The device's state directory.
     pub(crate) dir: PathBuf,
     pub(crate) lanes: Mutex<Lanes>,
-    /// The pizza of a running `prep`. It occupies the gripper even before a sensor can detect it.
+    /// The pizza that is being prepared. The gripper counts as occupied even before a sensor can detect the pizza.
     pub(crate) preparing: Mutex<Option<Hold>>,
-    /// The session takes these every 20 ms, and the limit on a program's output bounds their number.
+    /// Events for the session, which drains them every 20 ms. The queue is bounded because a program's output is limited.
     pub(crate) events: Mutex<Vec<DeviceEvent>>,
     pub(crate) is_held: watch::Sender<bool>,
     /// True while a robot may still be executing a request from an earlier process.
@@ -78,7 +78,7 @@ impl Panel {
         self.apply_polled_status(message, version)
     }
 
-    /// Applies a status that was requested at this version of the lanes.
+    /// Applies a polled status. `version` is the version that the lanes had when the status was requested.
     pub(crate) fn apply_polled_status(&self, message: &Message, version: u64) -> Result<(), Failure> {
         self.apply_switches(message);
         self.has_spoken.send_replace(true);

@@ -1,4 +1,4 @@
-//! Executes the tasks of one lane, one at a time. A robot's task that does not succeed ends only once the machine stands still.
+//! Executes a lane's tasks one at a time. If a robot's task does not succeed, it ends only after the machine has stopped.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -134,7 +134,7 @@ impl Worker<'_> {
             return self.abort_bake(handover, failure).await;
         }
         self.driver.abandon_action().await;
-        // A camera gets no further request that would reveal a hung program.
+        // Restart a camera's program after a timeout, because no follow-up request would detect that it has hung.
         if handover.action == Action::Inspect && failure.code == WATCHDOG {
             self.driver.restart_program().await;
         }
@@ -144,7 +144,7 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Reports the failure first. `heat_off` may never succeed, and the kitchen would meanwhile serve the pizza.
+    /// Reports the failure before switching off the heat. Otherwise, the kitchen could serve the pizza while `heat_off` keeps failing.
     async fn abort_bake(&self, handover: &Handover, failure: Failure) -> Result<(), Error> {
         if failure.code == OVERDUE {
             self.panel.lanes.lock().mark_overdue(self.lane);
@@ -177,7 +177,8 @@ fn describe_end(Failure { code, detail, .. }: Failure) -> End {
     if code == CANCELLED { End::Cancelled } else { End::Failed { code, detail } }
 }
 
-/// The watchdog of rule 9. A bake instead fails once its pizza would burn, or once the kitchen would assume that it has succeeded.
+/// Implements the watchdog required by rule 9. For a bake, the deadline is when the pizza would burn, or when the kitchen would assume
+/// success.
 async fn wait_for_deadline(handover: &Handover, started_at: Instant) -> Failure {
     let TaskStart { params, max_ms, .. } = &handover.task;
     let (bake_ms, window_ms) = (params.ms.unwrap_or(0), params.window_ms.unwrap_or(0));

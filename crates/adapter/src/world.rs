@@ -1,4 +1,4 @@
-//! Shares pizzas with simulated devices: reports a robot's moves to their world, and reads an oven's content from it.
+//! Shares pizzas with simulated devices. Reports a robot's moves to the simulation, and reads an oven's contents from the simulation.
 //!
 //! These topics are not part of the device protocol, and are not signed. They must have no effect unless `Cell::is_simulated` is set.
 
@@ -18,7 +18,7 @@ use crate::discovery::subscribe;
 use crate::lanes::{Content, Source};
 use crate::panel::Panel;
 
-/// Enough for a broker outage. Without a simulated world, the queue fills up and further reports are dropped.
+/// Large enough to cover a broker outage. If no simulation is running, the queue fills up and further reports are dropped.
 const QUEUE_MAX: usize = 64;
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -104,7 +104,7 @@ impl Link<'_> {
         if self.panel.facts.kind == DeviceKind::Oven {
             lanes.apply_reading(Source::Simulation, places.get(&self.world.device).map_or(&[], Vec::as_slice));
         }
-        // No person can take a simulated pizza out of a gripper.
+        // Clear blocked lanes automatically, because a simulated pizza can't be removed by hand.
         for lane in lanes.list_blocked() {
             tracing::info!("Device {} discarded the simulated pizza in lane {lane}", self.panel.id);
             lanes.set_content(lane, Content::Empty);

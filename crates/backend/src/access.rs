@@ -1,4 +1,4 @@
-//! Identifies callers, and holds their limits. Tokens are never cached, so a revocation takes effect on all instances at once.
+//! Identifies callers and tracks their limits. Tokens are never cached, so a revocation takes effect on all instances at once.
 
 use std::time::Duration;
 
@@ -11,9 +11,9 @@ use brigade_web::shares::Shares;
 
 /// Name given to callers that authenticate with `operator_token`.
 const CONFIGURED_OPERATOR: &str = "operator";
-/// Recorded refusals for each token: 60, and then one per minute. Without a limit, one token could fill the disk.
+/// Limits the refusals recorded for each token to a burst of 60, then one per minute. Otherwise, one token could fill the disk.
 const REFUSALS: Bucket = Bucket { per_s_milli: 17, burst: 60 };
-/// Maximum number of waiting exchanges for each kitchen. It needs one, but former leaders may have left connections open.
+/// Maximum number of waiting exchanges per kitchen. A kitchen needs only one, but its former leaders may have left connections open.
 const EXCHANGES_MAX: usize = 16;
 pub const HOUR_MS: u64 = 3_600_000;
 

@@ -15,7 +15,7 @@ use super::routing::Wanted;
 use super::store::{self, AuditEntry, Connection, Error, OrderRow};
 use super::{Backend, PlaceError};
 
-/// Maximum number of requests for one order. Each one adds to its history.
+/// Maximum number of change requests per order, because each request makes the order's history longer.
 const REQUESTS_MAX: u64 = 200;
 const STALE: &str = "its items differ from previous_items, so read the order again";
 
@@ -27,11 +27,11 @@ pub struct Amendment {
     pub placed: Option<Vec<Item>>,
     /// Number of the client's last request.
     pub number: u64,
-    /// Items of that request, until the kitchen has answered it.
+    /// Items in the client's last request. None once the kitchen has answered.
     pub requested: Option<Vec<Item>>,
     /// The lists of items that the request may replace. Empty if it is unconditional.
     pub previous: Vec<Vec<Item>>,
-    /// The kitchen's reason for refusing that request.
+    /// The kitchen's reason for refusing the client's last request.
     pub refusal: Option<String>,
 }
 
@@ -148,7 +148,7 @@ async fn request_in(
     Ok((row, refusal))
 }
 
-/// Stores the items that a kitchen reports. Returns false if the order is not that kitchen's, or the items are invalid.
+/// Stores the items that a kitchen reports. Returns false if the order is not assigned to that kitchen, or the items are invalid.
 pub(super) async fn record_items(
     connection: &mut Connection,
     kitchen: &Id,

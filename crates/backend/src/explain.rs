@@ -68,7 +68,7 @@ pub enum Exclusion {
     /// The kitchen would drop the order's options or notes.
     #[error("needs an upgrade for options and notes")]
     TooOld,
-    /// The kitchen runs an earlier release, and would make an order for later at once.
+    /// The kitchen runs an earlier release, which would ignore the requested time and make the order immediately.
     #[error("must be upgraded to take orders for later")]
     NoBookings,
     /// The kitchen has just returned this order.

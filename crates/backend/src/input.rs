@@ -4,7 +4,7 @@ use brigade_protocol::Id;
 use brigade_types::ids::is_dot_segment;
 use brigade_types::text::is_control;
 
-/// A new ID that HTTP clients would remove from a path, so that nobody could address the object.
+/// Error for an ID that HTTP clients would remove from a URL path, making the object unreachable.
 #[derive(Debug, thiserror::Error)]
 #[error("\".\" and \"..\" are not valid IDs: choose another one")]
 pub struct ReservedId;

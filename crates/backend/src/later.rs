@@ -1,5 +1,5 @@
-//! Chooses the kitchen for an order for later. Today's queue says little about that time, so the order goes to the nearest kitchen
-//! that has room then.
+//! Routes orders for later to the nearest kitchen with capacity at the requested time. Current queues are a poor guide to the load at
+//! that time.
 
 use brigade_protocol::{Id, Millis};
 use brigade_types::booking::{Booking, check_time, has_room};
@@ -91,7 +91,7 @@ impl OrderRow {
         self.body.ready_wall().unwrap_or(self.placed_wall + self.body.promise_ms)
     }
 
-    /// Returns true while an order for later is waiting for its time.
+    /// Returns true if this is an order for later that is not yet due to start.
     pub(crate) fn is_scheduled(&self) -> bool {
         self.body.ready_at.is_some() && self.standing.state < State::Starting
     }

@@ -79,7 +79,7 @@ struct Inner {
     sent: Mutex<HashMap<Id, SentInstructions>>,
     /// Wakes the keeper before its next scheduled round.
     keeper: Notify,
-    /// Held from the check for room until an order for later is stored.
+    /// Held while checking capacity for an order for later, and until that order is stored.
     booking: tokio::sync::Mutex<()>,
     streams: Arc<Semaphore>,
     limits: access::Limits,

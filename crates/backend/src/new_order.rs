@@ -34,7 +34,7 @@ pub struct NewOrder {
     /// Location of the client, used to choose a kitchen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
-    /// Makes this an order for later: the time at which it should be ready in the kitchen, at most 30 days ahead. Excludes `promise_ms`.
+    /// Time at which an order for later should be ready in the kitchen, at most 30 days ahead. Can't be combined with `promise_ms`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ready_at: Option<Timestamp>,
     /// Short number that staff call out, such as `7`. It need not be unique.

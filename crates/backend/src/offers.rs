@@ -57,7 +57,8 @@ fn find_end(reason: &SoldOut) -> u64 {
     reason.until.as_deref().and_then(parse_rfc3339).unwrap_or(u64::MAX)
 }
 
-/// Returns the error for an order that no menu allows. None if a kitchen could make it once that kitchen is available.
+/// Returns an error if the order matches no kitchen's menu. Returns None if any kitchen could make it, even one that is currently
+/// unavailable.
 pub(super) fn blame_menus(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> Option<PlaceError> {
     let mut error = None;
     for candidate in candidates.iter().filter(|candidate| !candidate.report.menu.is_empty()) {
@@ -70,7 +71,7 @@ pub(super) fn blame_menus(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> 
     error
 }
 
-/// Adds another kitchen's offer. Any kitchen may get an order, so the result has the allergens of both.
+/// Merges in another kitchen's offer. The result lists the allergens of both offers, because an order may go to any kitchen.
 pub(super) fn merge_offer(all: &mut Offer, other: Offer) {
     if all.title.is_empty() {
         all.title = other.title;

@@ -55,7 +55,7 @@ pub struct Options {
     pub logs_keep_hours: u64,
     /// Maximum number of PostgreSQL connections, 2 to 200. Has no effect on SQLite, which uses one writer and four readers.
     pub connections: u32,
-    /// Addresses that webhooks may reach, and the CAs of their receivers.
+    /// Addresses that webhooks may connect to, and the CAs used to verify receivers.
     #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
     pub webhooks: brigade_webhook::Options,
     /// Maps the products of other platforms to the menu.

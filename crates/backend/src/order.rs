@@ -144,7 +144,7 @@ impl Standing {
         }
         match (self.state, progress) {
             (State::Ready, Progress::Collected) => self.at(State::Collected),
-            // Outcomes arrive in order, so staff have undone the hand-out.
+            // Outcomes are never reordered, so this transition means that staff have undone the hand-out.
             (State::Collected, Progress::Ready) => self.at(State::Ready),
             (State::Ready, Progress::Ready) | (State::Collected, Progress::Collected) => {
                 Verdict::Unchanged(Why::SameState)

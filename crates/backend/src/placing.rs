@@ -84,7 +84,7 @@ pub(super) struct Note {
 }
 
 impl Note {
-    /// Describes the end of an order. The actor comes before the reason, so that a reason can't pose as an actor.
+    /// Describes how an order ended. The actor is written first, so that the reason text can't be used to forge an actor.
     fn of_ending(what: &str, reason: &str, entry: Option<AuditEntry>) -> Self {
         let what = match &entry {
             None => format!("{what}: {reason}"),

@@ -29,7 +29,7 @@ pub struct Wanted<'a> {
     /// One item for each pizza.
     pub items: &'a [Item],
     pub note: &'a str,
-    /// For an order for later: the time when it is due, in milliseconds since 1970.
+    /// Time when an order for later is due, in milliseconds since 1970.
     pub due_wall: Option<u64>,
     /// Time until the order is due, in milliseconds from now.
     pub promise_ms: Millis,

@@ -68,7 +68,8 @@ impl Backend {
         Ok((stored, is_new.then_some(secret)))
     }
 
-    /// Earlier versions accepted any name. A client may keep such a name, because it would otherwise lose its orders.
+    /// Checks the holder's name. A client may keep an invalid name that an earlier version accepted, because it would otherwise lose
+    /// its orders.
     async fn check_name(&self, holder: &Holder) -> Result<(), TokenError> {
         let Err(invalid) = token::check_name(&holder.name) else { return Ok(()) };
         let filter = OrderFilter { owner: Some(holder.owner()), limit: 1, ..OrderFilter::default() };

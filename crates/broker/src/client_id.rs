@@ -1,12 +1,13 @@
 //! Binds client IDs to users. A broker disconnects a client when another one connects with the same ID, so a user must never get another
 //! user's ID. `access_control` calls this module.
 //!
-//! Names of kitchens and devices may contain dots and dashes, so prefixes and suffixes prove nothing. The access rules determine which
-//! kitchen a user belongs to.
+//! Kitchen and device names may contain dots and dashes, so matching a prefix or suffix of a client ID is not enough. The access rules
+//! determine which kitchen a user belongs to.
 
 use super::access::AccessFiles;
 
-/// Returns true if `user` may connect with `client_id`. Besides the IDs of the device protocol, each user has `USER` and `USER:ANYTHING`.
+/// Returns true if `user` may connect with `client_id`. Each user may use `USER` and `USER:ANYTHING`, as well as the IDs that the
+/// device protocol defines.
 pub(super) fn belongs_to(files: &AccessFiles, client_id: &str, user: &str) -> bool {
     if let Some(device) = find_device(files, client_id) {
         return device == user;
@@ -18,7 +19,7 @@ pub(super) fn belongs_to(files: &AccessFiles, client_id: &str, user: &str) -> bo
     client_id.split(':').next() == Some(user)
 }
 
-/// Returns the enrolled device whose client ID this is: `KITCHEN.DEVICE`.
+/// Returns the enrolled device for a client ID of the form `KITCHEN.DEVICE`.
 fn find_device<'a>(files: &AccessFiles, client_id: &'a str) -> Option<&'a str> {
     client_id.match_indices('.').find_map(|(at, _)| {
         let (kitchen, device) = (&client_id[..at], &client_id[at + 1..]);

@@ -89,7 +89,7 @@ pub struct Config {
     /// User name and password for the brokers.
     #[serde(default)]
     pub broker_user: Option<BrokerUser>,
-    /// File with the private key that signs all messages to devices. None: messages are not signed.
+    /// File with the private key that signs all messages to devices. If None, messages are not signed.
     #[serde(default)]
     pub signing_key_file: Option<PathBuf>,
     /// Allows new devices that don't verify signatures. Any broker, and anyone with a node's broker password, can move them.
@@ -144,7 +144,7 @@ pub struct Config {
     /// Where to export order traces. None disables tracing.
     #[serde(default)]
     pub traces: Option<traces::Options>,
-    /// Addresses that webhooks may reach, and the CAs of their receivers.
+    /// Addresses that webhooks may connect to, and the CAs used to verify receivers.
     #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
     pub webhooks: brigade_webhook::Options,
     /// Log format and filter.

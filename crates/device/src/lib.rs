@@ -3,7 +3,7 @@
 //! `Session` makes the decisions, without a clock, randomness or I/O. `runtime` connects a session to MQTT. Firmware authors implement
 //! `Device`. This crate does not depend on orders, recipes or the kitchen's state machine.
 //!
-//! `examples/camera.rs` and `examples/oven.rs` are complete firmware.
+//! See `examples/camera.rs` and `examples/oven.rs` for complete firmware examples.
 
 mod firmware;
 pub mod runtime;

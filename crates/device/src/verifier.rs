@@ -26,7 +26,8 @@ impl Verifier {
     /// deliver any topic.
     pub fn check_message(&mut self, fence: Epoch, topic: &str, leaf: Leaf, payload: &[u8]) -> Result<(), Rejection> {
         let counter = signature::verify(&self.keys, topic, payload)?;
-        // The session refuses unreadable messages and invalid epochs. `ctl/leader` is retained, so it arrives again on each connection.
+        // Skip the replay check for undecodable messages and invalid epochs, which the session rejects anyway. Also skip it for
+        // `ctl/leader`, which is retained and so is redelivered on each connection.
         let Ok(message) = Message::decode(leaf, payload) else { return Ok(()) };
         match message.epoch().filter(|epoch| (fence..=EPOCH_MAX).contains(epoch) && leaf != Leaf::Leader) {
             Some(epoch) => self.reject_replay(cluster::read_sender(payload), &message, (epoch, counter)),

@@ -1,4 +1,4 @@
-//! Requests about one recipe. For those that concern stock, a pizza must use one unit of an ingredient with the recipe's ID.
+//! Requests about one recipe. Stock requests assume that each pizza uses one unit of an ingredient with the same ID as the recipe.
 
 use serde::{Deserialize, Serialize};
 

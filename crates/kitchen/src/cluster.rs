@@ -1,7 +1,7 @@
 //! Decides which of two clusters with the same kitchen name keeps the devices. Since rules version 5.
 //!
-//! The devices decide: a cluster yields to a rival only if it has no devices, or if most of them obey another cluster. A message from a
-//! rival, real or forged, is therefore never enough to stop a working kitchen. Only an operator can overrule the devices.
+//! A cluster yields to a rival only if it has no devices, or if most of them obey another cluster. A message from a rival, real or
+//! forged, is therefore never enough to stop a working kitchen. Only an operator can override this rule.
 
 use std::fmt;
 
@@ -12,26 +12,26 @@ use crate::{ClusterId, Decision, Epoch, Kitchen, Life, NodeId, Question, Reply};
 /// Maximum incarnation. It keeps epochs below 2^53, so that every JSON parser reads them exactly.
 pub const INCARNATION_MAX: u32 = 8_191;
 
-/// Maximum increase of the incarnation in one takeover, so that a device with a false epoch can't use up all incarnations.
+/// Limits how far one takeover can raise the incarnation, so that a device reporting a bogus epoch can't exhaust the range.
 const INCARNATION_STEP_MAX: u32 = 64;
 
 /// This cluster's identity, and its claim to the devices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cluster {
     pub id: Option<ClusterId>,
-    /// True while this cluster must stay away from the devices and the main backend.
+    /// True while this cluster must not control the devices or contact the main backend.
     pub has_yielded: bool,
-    /// Incarnation with which an operator has told this cluster to take over the devices.
+    /// Incarnation to use for a takeover that an operator has ordered.
     pub takeover: Option<u32>,
 }
 
 /// Another cluster with the same kitchen name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rival {
-    /// None if it uses an older rules version.
+    /// None if the rival uses an older rules version.
     pub id: Option<ClusterId>,
     pub node: NodeId,
-    /// Incarnation with which it claims the devices. None if it is only listening.
+    /// Incarnation with which the rival claims the devices. None if it is only listening.
     pub claim: Option<u32>,
 }
 

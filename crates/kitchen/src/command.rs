@@ -170,13 +170,14 @@ pub enum Command {
     },
     /// Tenure: records a state report from a device.
     RecordReport { device: DeviceId, report: Report },
-    /// Tenure: gives the cluster its ID, unless it has one. Since rules version 5.
+    /// Sets the cluster ID if there is none yet. Proposed by the node in charge. Since rules version 5.
     IdentifyCluster { id: ClusterId },
-    /// Tenure: records that another cluster with the same kitchen name uses the brokers. Since rules version 5.
+    /// Records that another cluster with the same kitchen name is using the brokers. Proposed by the node in charge. Since rules
+    /// version 5.
     NoteRival(Rival),
-    /// Tenure: records a state report from a device that obeys another cluster. Since rules version 5.
+    /// Records a state report from a device that obeys another cluster. Proposed by the node in charge. Since rules version 5.
     RecordForeignReport { device: DeviceId, report: Report, cluster: ClusterId },
-    /// Tenure: records that a device sends heartbeats, but does not adopt the epoch. Since rules version 5.
+    /// Records that a device sends heartbeats but does not adopt the epoch. Proposed by the node in charge. Since rules version 5.
     NoteDeafDevice { device: DeviceId },
     /// Tenure: records a change in the monitor's assessment of a device.
     JudgeDevice {
@@ -211,13 +212,13 @@ pub struct NewOrder {
     /// Display number, guest name and reference. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ticket: crate::Ticket,
-    /// For an order for later: the requested time, in milliseconds since 1970. Since rules version 6.
+    /// Requested time if the order is for later, in milliseconds since 1970. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
 }
 
 impl NewOrder {
-    /// Creates an order for now, with normal priority and the site's default promise.
+    /// Creates an immediate order with normal priority and the site's default promised time.
     pub fn new(id: OrderId, items: Vec<crate::Item>) -> Self {
         let (note, ticket) = Default::default();
         Self { id, items, note, priority: 0, promise_ms: None, ticket, ready_wall: None }

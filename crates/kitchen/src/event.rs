@@ -28,7 +28,7 @@ pub enum Event {
     },
     /// The status of an order changed.
     OrderChanged { order: OrderId, status: OrderStatus },
-    /// The items of an order changed. `pizzas` is their new number.
+    /// The items of an order changed. `pizzas` is the new number of pizzas.
     OrderAmended { order: OrderId, pizzas: u32 },
     /// An order for later entered the queue.
     OrderReleased { order: OrderId },

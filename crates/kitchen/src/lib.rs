@@ -116,7 +116,7 @@ pub struct Meta {
     pub open_pizzas: u32,
     /// Earliest time at which a postponed step can start.
     pub replan_at: Option<Millis>,
-    /// Time of the next review of the orders for later. Since rules version 6.
+    /// Time at which scheduled orders are next reviewed. Since rules version 6.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub review_at: Option<Millis>,
     /// Kitchen time of the last outage of unknown length. Since rules version 6.

@@ -25,7 +25,7 @@ pub enum Refusal {
     /// The menu has no such recipe, option or ingredient.
     #[error("the menu has no {article}: see /v1/recipes")]
     NotOnMenu { article: crate::menu::Article },
-    /// The ID belongs to a delivery of another amount.
+    /// The ID has already been used for a delivery with a different amount.
     #[error("delivery {delivery} was entered with another amount: use a new ID for a new delivery")]
     DeliveryKeyReused { delivery: crate::ids::DeliveryId },
     /// The ID is already in use by an order with different content.

@@ -34,7 +34,7 @@ impl Rules {
     pub const TIMED_UNLOADS: Self = Self(4);
     /// Holds, maintenance and local orders have owners. The audit log has sections, and `.` and `..` are refused as IDs.
     pub const OWNED_HOLDS: Self = Self(4);
-    /// A retired device returns when an operator adopts it, and only then.
+    /// A retired device returns to service only when an operator adopts it.
     pub const READOPTION: Self = Self(5);
     /// Each cluster has a random ID (`cluster`), and devices that ignore it count as down (`devices::control`).
     pub const CLUSTER_ID: Self = Self(5);

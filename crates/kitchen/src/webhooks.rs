@@ -13,7 +13,8 @@ use crate::{Kitchen, Millis, Order, Refusal, Reply};
 
 /// Maximum number of webhooks. Each one adds a log entry to every status change.
 pub const WEBHOOKS_MAX: usize = 16;
-/// Maximum number of pending deliveries for each webhook, because they are held in memory. Beyond it, the oldest one fails.
+/// Maximum number of pending deliveries per webhook, because they are held in memory. If the limit is exceeded, the oldest delivery
+/// fails.
 pub const PENDING_MAX: u64 = 10_000;
 /// Number of delivered messages that are kept for each webhook. The same limit applies separately to failed ones.
 pub const LOGGED_MAX: u64 = 1_000;
@@ -28,7 +29,7 @@ pub enum WebhookChange {
     Remove { id: String },
     /// Queues a delivery again. Without a number, this applies to all pending and failed deliveries.
     Redeliver { id: String, number: Option<u64> },
-    /// Records a result, provided that the delivery still has this number of `attempts`.
+    /// Records a result, provided that the delivery's attempt count still equals `attempts`.
     RecordAttempt { id: String, number: u64, attempts: u32, result: SendResult },
 }
 
@@ -199,7 +200,7 @@ fn count_max(state: DeliveryState) -> u64 {
     if state == DeliveryState::Pending { PENDING_MAX } else { LOGGED_MAX }
 }
 
-/// Invariant: every delivery belongs to a webhook, which counts it.
+/// Checks that every delivery belongs to a webhook and is included in that webhook's counts.
 pub(crate) fn check_deliveries(kitchen: &Kitchen) -> Result<(), String> {
     for WebhookRow { webhook, counts } in kitchen.webhooks() {
         let stored = DeliveryState::ALL.map(|state| kitchen.list_deliveries(&webhook.id, state).count() as u64);

@@ -1,7 +1,7 @@
 //! Draws the label for a pizza box: 100 x 75 mm at 8 dots per mm (203 dpi). The kitchen's API calls it.
 //!
-//! PNG and ZPL contain the same bitmap. Text therefore never reaches a printer as a command, and needs none of the printer's fonts.
-//! Text is never cut off, because a note may mention an allergy. It shrinks instead, and in the last resort the label grows.
+//! PNG and ZPL contain the same bitmap, so a printer never interprets text as a command and needs no fonts. Text is never truncated,
+//! because a note may mention an allergy. It is scaled down instead and, as a last resort, the label is made longer.
 
 mod bitmap;
 mod text;

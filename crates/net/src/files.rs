@@ -24,7 +24,7 @@ pub fn replace(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<
     rename(&new, path)
 }
 
-/// Creates a directory that only its owner can access. An existing directory keeps its mode unless it is empty, because it may be shared.
+/// Creates a directory that only its owner can access. An existing non-empty directory may be shared, so its mode is left unchanged.
 pub fn create_private_directory(path: &Path) -> io::Result<()> {
     fs::create_dir_all(path)?;
     if fs::read_dir(path)?.next().is_none() {

@@ -262,7 +262,7 @@ pub struct ExchangeAnswer {
     /// Orders that clients have cancelled, but that the kitchen may already have started.
     #[serde(default)]
     pub cancellations: Vec<Cancellation>,
-    /// Requests for other items that the kitchen has not answered yet.
+    /// Item change requests that the kitchen has not answered yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<ItemChange>,
     /// Recipes and settings. Sent only if the kitchen's version is out of date.
@@ -290,7 +290,7 @@ pub struct Assignment {
     /// Display number, guest name and reference.
     #[serde(default, skip_serializing_if = "Ticket::is_empty")]
     pub ticket: Ticket,
-    /// For an order for later: the requested time, in milliseconds since 1970. The kitchen times the order by `promise_ms`.
+    /// Requested time if the order is for later, in milliseconds since 1970. The kitchen uses `promise_ms` to schedule the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ready_wall: Option<u64>,
 }
@@ -318,7 +318,7 @@ pub struct ItemReport {
     pub items: Vec<Item>,
     /// Number of the last request that the kitchen has answered, or 0.
     pub answered: u64,
-    /// Reason for refusing that request.
+    /// Reason why the last answered request was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
 }

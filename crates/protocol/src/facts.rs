@@ -32,7 +32,7 @@ pub struct Facts {
     /// Cameras: stages that the camera can inspect (`prep`, `bake`, `finish`).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stages: Vec<Id>,
-    /// Ovens: the belt of a conveyor oven.
+    /// The belt, if the device is a conveyor oven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conveyor: Option<Conveyor>,
     /// Public keys that the device verifies signatures with. Empty if the device obeys unsigned messages.

@@ -24,7 +24,7 @@ impl Id {
         &self.0
     }
 
-    /// Deserializes any kind of ID as strictly as `parse` does. For configuration files.
+    /// Deserialises any kind of ID with the same validation as `parse`. Used for configuration files.
     pub fn deserialize_strictly<'de, D, T>(deserializer: D) -> Result<T, D::Error>
     where
         D: serde::Deserializer<'de>,

@@ -35,12 +35,12 @@ pub struct Offer {
 pub struct OptionOffer {
     /// Display name.
     pub title: String,
-    /// Allergens that it adds.
+    /// Allergens that this size or option adds.
     #[schema(value_type = Vec<AllergenId>)]
     pub allergens: Allergens,
     /// Maximum number of portions.
     pub quantity_max: u8,
-    /// Present if the recipe can't be ordered with it now.
+    /// Present if this size or option is currently unavailable for the recipe.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sold_out: Option<SoldOut>,
 }
@@ -52,9 +52,9 @@ pub struct SoldOut {
     pub kind: String,
     /// ID of the missing article.
     pub id: String,
-    /// True if a person marked the article, and false if it has run out.
+    /// True if a person marked the article as sold out, and false if its stock has run out.
     pub marked: bool,
-    /// End of the mark (RFC 3339, UTC), if it has one.
+    /// Time at which the sold-out mark expires (RFC 3339, UTC), if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
 }

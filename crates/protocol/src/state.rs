@@ -200,7 +200,8 @@ impl Fault {
     }
 }
 
-/// Reads the levels of hoppers. Rounds and limits numbers, and skips other entries: a broken sensor must not hide the rest of a state.
+/// Reads hopper levels. Numbers are rounded and clamped, and other values are skipped, so that a broken sensor can't invalidate the
+/// whole state message.
 pub fn read_hoppers(hoppers: &serde_json::Value) -> Amounts {
     let entries = hoppers.as_object().into_iter().flatten();
     let levels = entries.filter_map(|(id, level)| Some((id.parse().ok()?, AMOUNT_MAX.min(level.as_f64()? as u64))));

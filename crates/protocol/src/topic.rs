@@ -25,7 +25,7 @@ pub enum Leaf {
     Cmd,
     /// From the controller to all devices: HOLD and RESUME.
     AllCmd,
-    /// From the controller to all devices: the node in charge. Retained.
+    /// Retained message from the controller that tells all devices which node is in charge.
     Leader,
 }
 

@@ -96,7 +96,7 @@ impl Disks {
         known.disks.keys().chain(&known.used_ids).copied().chain([self.own.node]).collect()
     }
 
-    /// Stores the IDs that another member has seen in use. Some may have left before this replica joined.
+    /// Stores the node IDs that another member has seen in use. Some of those nodes may have left before this replica joined.
     pub fn add_used_ids(&self, ids: &BTreeSet<NodeId>) {
         let mut known = self.known();
         if !ids.is_subset(&known.used_ids) {

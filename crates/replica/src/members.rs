@@ -87,7 +87,7 @@ impl RaftNode {
         timeout(CATCH_UP_LIMIT, learn).await.map_err(|_| MemberError::TimedOut)?.map_err(|e| self.member_error(e))?;
         let stored = self.wait_until_stored(node, self.metrics().last_log_index.unwrap_or(0));
         timeout(CATCH_UP_LIMIT, stored).await.map_err(|_| MemberError::TimedOut)??;
-        // Tells the learner the used IDs before it can lead. If this fails, the next round of greetings does so.
+        // Send the used node IDs to the learner before it can become the leader. If this fails, the next round of greetings sends them.
         let _ = self.greet(node, &peer).await;
         Ok(())
     }

@@ -100,7 +100,7 @@ impl Network {
         &self.contacts
     }
 
-    /// Greets a member at exactly this address. Returns None if the member runs a release without greetings.
+    /// Greets a member at exactly this address. Returns None if the member's release does not support greetings.
     pub async fn greet(
         &self,
         target: NodeId,
@@ -113,7 +113,7 @@ impl Network {
             Err(PeerRequestError::Status(StatusCode::NOT_FOUND)) => {}
             response => return response.map(Some),
         }
-        // Any web server can return 404. A request that all releases know proves that this one is the member.
+        // Any web server can return 404. Confirm that this server is the member by sending a request that all releases support.
         match client.send::<u64>(client.request_at(&peer.peer, wire::READ_INDEX), Body::default(), limit).await {
             Ok(_) | Err(PeerRequestError::Refused(Refused::NoReadIndex)) => Ok(None),
             Err(error) => Err(error),

@@ -104,7 +104,8 @@ fn admitted(node: &RaftNode, path: &str, headers: &HeaderMap) -> Result<(), Refu
     let from = says(wire::FROM_HEADER).and_then(|from| from.parse().ok()).zip(says(wire::DISK_HEADER));
     let (from, disk) =
         from.ok_or_else(|| Refused::BadBody { why: "the request does not identify its sender".to_owned() })?;
-    // A greeting may come from a replica that predates a restore. An empty replica can't tell, so it learns nothing from greetings.
+    // A greeting may come from a replica that predates a restore. An empty replica can't detect this, so it records nothing about the
+    // sender.
     if path == wire::GREET && node.disks().is_blank() {
         return Ok(());
     }

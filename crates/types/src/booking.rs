@@ -1,7 +1,7 @@
-//! Plans the capacity for orders for later. The kitchen and the backend apply the same rule.
+//! Plans capacity for scheduled orders. The kitchen and the backend apply the same rule.
 //!
-//! The line is treated as one machine that finishes a pizza at a fixed interval. Orders are planned backwards from their times, so
-//! an order moves forward if later ones need the line.
+//! The line is treated as one machine that finishes pizzas at a fixed interval. Orders are planned backwards from their due times, so
+//! an order is made earlier if later orders need the line.
 
 use std::cmp::Reverse;
 
@@ -11,15 +11,15 @@ use crate::Millis;
 
 /// How far ahead an order can be placed, in days.
 const AHEAD_DAYS_MAX: u64 = 30;
-/// An order may be finished this much too early to make room for others. Any longer, and the food would be cold.
+/// How early an order may be finished to make room for others. If it were finished any earlier, the food would get cold.
 const EARLY_MS_MAX: Millis = 15 * 60_000;
-/// Maximum number of pizzas that a kitchen holds for later. Each exchange with the backend lists their orders.
+/// Maximum number of pizzas in a kitchen's scheduled orders. These orders are listed in every exchange with the backend.
 pub const PIZZAS_MAX: u64 = 5_000;
 
-/// An order for later.
+/// An order that is scheduled for a later time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Booking {
-    /// Time at which the order must be ready, in milliseconds. Messages count from 1970.
+    /// Time at which the order must be ready, in milliseconds. In messages, it is measured from the Unix epoch.
     pub due_at: u64,
     /// Number of pizzas.
     pub pizzas: u32,

@@ -27,8 +27,8 @@ impl Conveyor {
         Err(format!("has an invalid conveyor: use 1 <= exit_ms <= spacing_ms <= travel_ms <= {TRAVEL_MS_MAX}"))
     }
 
-    /// Returns true if the travel time is within 5% of `bake_ms`, and the exit leaves enough time. That takes three transfers:
-    /// one because the pizza can enter at any time during its load, one for the unload, and one for delays.
+    /// Returns true if the travel time is within 5% of `bake_ms`, and a pizza stays at the exit for at least three transfer times. One
+    /// allows for the pizza entering at any point during loading, one for unloading, and one for delays.
     pub fn suits(&self, bake_ms: Millis, transfer_ms: Millis) -> bool {
         bake_ms.abs_diff(self.travel_ms) <= self.travel_ms / 20 && transfer_ms <= self.exit_ms / 3
     }

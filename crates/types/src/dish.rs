@@ -31,7 +31,7 @@ pub struct RecipeSize {
     /// Display name.
     #[schema(max_length = 100)]
     pub title: String,
-    /// Amount of all ingredients, in percent of the amount for a pizza without a size.
+    /// Scale factor for all ingredients, as a percentage of the amounts used when no size is chosen.
     #[schema(minimum = 1, maximum = 1_000)]
     pub uses_pct: u16,
 }
@@ -51,7 +51,7 @@ pub struct RecipeOption {
     #[serde(default)]
     #[schema(value_type = Vec<AllergenId>)]
     pub allergens: Allergens,
-    /// Maximum number of portions. With 0, the topping can only be left out. Default: 2.
+    /// Maximum number of portions. If 0, guests can remove the topping, but not add it. Default: 2.
     #[serde(default = "default_quantity_max")]
     #[schema(maximum = 10)]
     pub quantity_max: u8,

@@ -1,4 +1,4 @@
-//! The names by which people and shops know an order, and the rules for recognizing a retry. The kitchen and the backend share them.
+//! The names that people and shops use for an order, and the rules for recognising a retry. Shared by the kitchen and the backend.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,11 +6,13 @@ use crate::Millis;
 use crate::item::Item;
 use crate::text::refuse_controls;
 
-/// For this long after an order has ended, a request with its ID counts as a retry. A later one is probably another guest's order.
+/// How long after an order has ended a request with the same ID still counts as a retry. A later request is probably another guest's
+/// order.
 pub const RETRY_MS: Millis = 15 * 60_000;
-/// How long a cancellation waits for its order. Delivery platforms repeat failed requests for hours.
+/// How long to keep a cancellation that arrives before its order. Delivery platforms retry failed requests for hours.
 pub const EARLY_CANCELLATION_MS: Millis = 24 * 3_600_000;
-/// Maximum number of such cancellations for each shop. The oldest is forgotten first, so one shop can't displace another's.
+/// Maximum number of stored cancellations for orders that have not arrived. The oldest is dropped first. The limit is per shop, so one
+/// shop can't evict another's cancellations.
 pub const EARLY_CANCELLATIONS_MAX: usize = 1_000;
 
 /// Optional names of an order. Unlike its ID, they need not be unique.
@@ -47,7 +49,8 @@ impl Ticket {
     }
 }
 
-/// The parts of an order that a retry must repeat. `promise_ms` is not among them, because it is relative to the request.
+/// The fields of an order that must be the same in a retry. `promise_ms` is excluded, because it is relative to the time of the
+/// request.
 #[derive(Clone, Copy, Debug)]
 pub struct Content<'a> {
     pub items: &'a [Item],
@@ -61,7 +64,8 @@ impl Content<'_> {
     /// Returns the name of the first field in which `retry` differs. `age_ms` is the time since the order was placed.
     pub fn find_difference(&self, retry: &Content<'_>, age_ms: Millis) -> Option<&'static str> {
         let is_same_time = match (self.ready_wall, retry.ready_wall) {
-            // A client that computes "in two hours" again gets a time that is later by the order's age, plus rounding.
+            // If a client recomputes "in two hours" for a retry, the result shifts by the order's age. Allow for this, and for
+            // rounding.
             (Some(first), Some(second)) => first.abs_diff(second) <= age_ms.min(10 * 60_000) + 60_000,
             (first, second) => first == second,
         };

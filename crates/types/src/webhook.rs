@@ -8,7 +8,7 @@ use crate::Millis;
 
 /// Maximum pause between two attempts. The first pause is one second, and each further one is twice as long.
 const PAUSE_MS_MAX: Millis = 600_000;
-/// Number of failed attempts after which a delivery is abandoned. They take three days.
+/// Number of failed attempts after which a delivery is abandoned. Reaching this limit takes three days.
 pub const FAILURES_MAX: u32 = 442;
 
 /// A receiver of status changes.
@@ -16,7 +16,7 @@ pub const FAILURES_MAX: u32 = 442;
 pub struct Webhook {
     pub id: String,
     pub url: String,
-    /// Only orders placed with a token of this name are reported. None: all orders.
+    /// Only orders placed with a token of this name are reported. If None, all orders are reported.
     pub shop: Option<String>,
     pub secret: Secret,
 }
@@ -54,7 +54,7 @@ pub struct Delivery {
     pub number: u64,
     pub notice: Notice,
     pub state: DeliveryState,
-    /// Number of recorded attempts. It never decreases, so it identifies outdated results.
+    /// Number of recorded attempts. It never decreases, so it can be used to detect outdated results.
     pub attempts: u32,
     /// Number of failed attempts since the delivery was last queued.
     pub failures: u32,
@@ -94,7 +94,8 @@ pub struct SendResult {
 }
 
 impl Delivery {
-    /// Records an attempt, and schedules the next one if it has failed. The kitchen calls this, so changes need a rules version.
+    /// Records an attempt, and schedules a retry if it failed. The kitchen calls this function, so changing its behaviour requires a
+    /// new rules version.
     pub fn record_attempt(&mut self, result: SendResult, now: Millis) {
         self.attempts = self.attempts.saturating_add(1);
         self.due_at = now.saturating_add(PAUSE_MS_MAX.min(1_000 << self.failures.min(20)));

@@ -36,7 +36,7 @@ pub struct Peer(pub SocketAddr);
 pub struct Limits {
     /// Timeout for reading the request headers. Also serves as the idle connection timeout.
     pub header_read: Duration,
-    /// Maximum number of open connections. Each further connection replaces one, as `Listener` describes.
+    /// Maximum number of open connections. At the limit, a new connection replaces an existing one; see `Listener`.
     pub connections_max: usize,
     /// Grace period for in-flight requests to finish after `stop` is cancelled.
     pub stop: Duration,

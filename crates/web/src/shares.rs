@@ -1,18 +1,18 @@
-//! Limits the waiting requests of each token, so that one token can't occupy all streams.
+//! Limits the number of waiting requests per token, so that one token can't occupy all streams.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 
-/// Counts the places in use for each key.
+/// Counts the permits in use for each key.
 pub struct Shares {
     places_max: usize,
-    /// The number of strong references is the number of places in use.
+    /// Each strong reference represents one permit in use.
     used: Mutex<HashMap<String, Weak<()>>>,
 }
 
-/// A place in a share. Dropping it frees the place.
+/// A permit that counts towards a key's limit. It is released when dropped.
 pub type Place = Arc<()>;
 
 impl Shares {
@@ -20,7 +20,7 @@ impl Shares {
         Self { places_max, used: Mutex::default() }
     }
 
-    /// Takes a place. Returns None if the key has used up its share.
+    /// Acquires a permit. Returns None if the key has reached its limit.
     pub fn take(&self, key: String) -> Option<Place> {
         let mut used = self.used.lock();
         // Remove unused keys before the map grows.

@@ -59,7 +59,7 @@ pub struct WebhookView {
     delivered: u64,
     /// Number of abandoned messages in the log.
     failed: u64,
-    /// Key for verifying signatures. Only the request that generates it returns it.
+    /// Key for verifying signatures. It is returned only once, when it is generated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
 }
@@ -141,7 +141,7 @@ pub struct WebhookDelivery {
     attempted_at: Option<String>,
     /// HTTP status or error of the last attempt.
     result: Option<String>,
-    /// Time until a pending delivery is due, in milliseconds. It also waits for earlier messages about its order.
+    /// Time until a pending delivery is due, in milliseconds. The delivery also waits for earlier messages about the same order.
     due_in_ms: Option<u64>,
     /// Body of the request.
     message: WebhookMessage,

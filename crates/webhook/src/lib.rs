@@ -1,7 +1,7 @@
 //! Sends signed webhooks, for the kitchen and the main backend.
 //!
-//! Both store their deliveries together with the status change, and implement `Queue`. This crate stores nothing. It never connects
-//! to an internal address unless `Options::allow` contains it. `api` defines the JSON that the two APIs share.
+//! The kitchen and the backend each store deliveries together with the status change, and implement `Queue`. This crate stores nothing.
+//! It never connects to an internal address unless that address is in `Options::allow`. `api` defines the JSON that the two APIs share.
 
 pub mod api;
 mod dispatch;

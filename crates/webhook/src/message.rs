@@ -26,7 +26,7 @@ struct WebhookOrder {
     id: String,
     /// New status.
     status: String,
-    /// A later status of the order has a higher number. Use it to recognize a repeated older status.
+    /// Sequence number, which increases with each status change of the order. Use it to detect an older status that was sent again.
     sequence: u64,
     /// Reason for the cancellation, return or failure.
     reason: Option<String>,
@@ -57,7 +57,8 @@ impl WebhookMessage {
     }
 }
 
-/// Returns the `webhook-id` header, which is the same in every attempt. The number alone would recur in other kitchens, and after a restore.
+/// Returns the `webhook-id` header, which is the same for every attempt. The delivery number alone is not unique across kitchens or
+/// after a restore.
 pub fn identify_message(Delivery { number, notice, .. }: &Delivery) -> String {
     format!("msg_{}", &brigade_net::secret::digest(&format!("{number} {} {}", notice.wall, notice.order))[..32])
 }

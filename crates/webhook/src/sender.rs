@@ -17,7 +17,7 @@ use crate::{Job, Options};
 
 /// Time limit for one attempt, including the connection.
 const TIMEOUT: Duration = Duration::from_secs(15);
-/// Results are stored, and a receiver's certificate can influence their text.
+/// Maximum length of a result. The limit is needed because results are stored, and a receiver's certificate can affect their text.
 const RESULT_CHARS_MAX: usize = 200;
 
 pub struct Sender {
@@ -44,7 +44,8 @@ impl Sender {
     }
 
     async fn post_message(&self, Job { webhook, delivery }: &Job) -> Result<StatusCode, Box<dyn Error + Send + Sync>> {
-        // The client does not pass a literal address to its resolver, and the configuration may have changed since the registration.
+        // Check the URL again, because literal IP addresses bypass the client's resolver. The configuration may also have changed since
+        // the webhook was registered.
         let url = self.options.parse_target(&webhook.url)?;
         let (id, timestamp_s) = (identify_message(delivery), wall_ms() / 1_000);
         let body = serde_json::to_string(&WebhookMessage::of(delivery))?;

@@ -25,7 +25,7 @@ const INTERNAL: &str = "0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.12
 pub struct Options {
     /// Internal addresses and networks that webhooks may reach.
     pub allow: Vec<Network>,
-    /// CA certificates (PEM) for receivers. None: the system's trust store.
+    /// CA certificates (PEM) for receivers. If None, the system's trust store is used.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
 }
@@ -52,7 +52,7 @@ impl From<Network> for String {
     }
 }
 
-/// Why a URL can't receive webhooks. The texts omit its path and query, which may contain a key.
+/// Why a URL can't receive webhooks. The error messages omit the URL's path and query, which may contain a key.
 #[derive(Debug, thiserror::Error)]
 pub enum TargetError {
     #[error(

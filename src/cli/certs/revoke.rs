@@ -1,6 +1,7 @@
 //! `brigade certs revoke`: revokes the certificates that a node presents to other replicas.
 //!
-//! A certificate stays valid after its renewal, and the stolen one may be any of them. The CAs' directory therefore keeps a copy of each.
+//! Old certificates stay valid after a renewal, and any of them may have been stolen. The CA directory therefore keeps a copy of each
+//! one.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -173,7 +173,8 @@ async fn progress(session: &Session, new_node: u64) -> Option<String> {
     })
 }
 
-/// Trusts only the leader's number, because followers of earlier releases report the best case.
+/// Describes how many more voters can fail. Uses only the leader's count, because followers running earlier releases report the best
+/// case.
 fn describe_tolerance(c: &Value) -> String {
     let leader = c["members"].as_array().into_iter().flatten().find(|m| m["node"] == c["leader"]);
     match (c["tolerates"].as_u64(), leader) {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::table::pairs;
 use super::{Failure, Out, Session, text};
 
-/// Warning for the help and the output of every command that starts a hold or maintenance.
+/// Warning shown in the help and output of every command that starts a hold or maintenance.
 pub const WARNING: &str = "Hold and maintenance are not lock-out/tag-out: isolate and lock a machine before you reach into it. \
     The emergency stop is hard-wired and independent of Brigade.";
 
@@ -20,7 +20,7 @@ pub struct Zone {
 
 #[derive(Clone, Debug, Args)]
 pub struct Override {
-    /// End this other owner's hold or maintenance; requires --reason; repeatable.
+    /// End another owner's hold or maintenance; requires --reason; repeatable.
     #[arg(long = "override", value_name = "OWNER")]
     owners: Vec<String>,
 }
@@ -48,7 +48,7 @@ async fn send(session: &Session, path: &str, zone: Zone, mut body: Value, out: O
     })
 }
 
-/// Returns a warning line if a person holds this device or kitchen.
+/// Returns a warning line if a person has put this device or kitchen on hold.
 pub fn warn_if_held(view: &Value) -> &'static str {
     if list(view).next().is_some() { "This is not lock-out/tag-out. The emergency stop is hard-wired.\n" } else { "" }
 }

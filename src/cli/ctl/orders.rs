@@ -71,7 +71,7 @@ pub enum Orders {
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct Details {
-    /// Order for later, such as 2027-03-14T19:00:00+01:00.
+    /// Schedule the order to be ready at this time, such as 2027-03-14T19:00:00+01:00.
     #[arg(long, value_name = "TIME", conflicts_with = "within_s")]
     ready_at: Option<String>,
     /// Short number that staff call out.
@@ -242,7 +242,8 @@ pub fn path(id: &str) -> String {
 
 /// Escapes text as one segment of a URL path, so that a typo can't select another route.
 pub fn escape(text: &str) -> String {
-    // These would be removed from a path even if percent-encoded. The API accepts this spelling for objects from earlier releases.
+    // `.` and `..` are removed from URL paths even if percent-encoded. The API accepts them with a `~` prefix, for objects created by
+    // earlier releases.
     if crate::kitchen::ids::is_dot_segment(text) {
         return format!("~{text}");
     }

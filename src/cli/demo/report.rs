@@ -108,7 +108,7 @@ impl std::fmt::Display for Report {
         writeln!(f, "  orders   {accepted} accepted, {completed} completed, {failed} failed, {cancelled} cancelled")?;
         writeln!(f, "  pizzas   {} delivered, {} remade", self.pizzas_delivered, self.remade)?;
         let (time, bound, share) = (self.makespan_s, self.lower_bound_s, 100.0 * self.efficiency);
-        // The bound does not hold for devices that join later, or that are faster than their recipes.
+        // The run can beat the lower bound if devices join later, or work faster than the recipes specify.
         match time >= bound {
             true => writeln!(
                 f,

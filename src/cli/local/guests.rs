@@ -1,4 +1,4 @@
-//! The demo's guests. Each has a name and a number. One orders for later, and then adds a pizza.
+//! The demo's guests. Each has a name and a number. One guest schedules an order for later, and then adds a pizza to it.
 
 use serde_json::{Value, json};
 
@@ -6,7 +6,7 @@ use crate::clock::wall_ms;
 use crate::web::rfc3339;
 
 const NAMES: [&str; 7] = ["Ada", "Bruno", "Chiara", "Deniz", "Emil", "Farah", "Gus"];
-/// Number of the order that is for later.
+/// Number of the order that is scheduled for later.
 const FOR_LATER: u32 = 5;
 
 /// Returns the path and body of each PUT request for order number `n`.

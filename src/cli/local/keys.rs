@@ -1,4 +1,4 @@
-//! Secures the MQTT of a kitchen on this machine as enrolment secures a real site: with signatures, passwords and access rules.
+//! Secures MQTT for a local kitchen with signatures, passwords and access rules, as enrolment does for a real site.
 
 use std::path::{Path, PathBuf};
 

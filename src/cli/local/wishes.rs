@@ -1,4 +1,4 @@
-//! Gives the demo's recipes options and allergens, and lets some of its guests use them.
+//! Adds options and allergens to the demo's recipes, and makes some guests order those options.
 
 use serde_json::{Value, json};
 

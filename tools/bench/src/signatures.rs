@@ -1,6 +1,6 @@
 //! Measures the cost of signatures: for one instruction, and for the latency and failover of a whole kitchen.
 //!
-//! The kitchen's figures end when an instruction arrives at a device, so they exclude the verification of that instruction.
+//! The kitchen measurements stop when an instruction arrives at a device, so they exclude the time to verify that instruction.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -29,7 +29,7 @@ pub(super) struct Cost {
     verify_us: Distribution,
 }
 
-/// Times in milliseconds by measurement: first without signatures, then with them.
+/// Times for each measurement, in milliseconds, first without signatures and then with them.
 #[derive(Debug, Serialize)]
 pub(super) struct Comparison(BTreeMap<&'static str, [Distribution; 2]>);
 

@@ -33,7 +33,7 @@ pub(super) struct Lines {
     current: watch::Sender<Option<Arc<Connection>>>,
 }
 
-/// The open requests to one process.
+/// Requests that one process has not answered yet.
 struct Connection {
     input: mpsc::Sender<Value>,
     jobs: Mutex<BTreeMap<String, (Listener, oneshot::Sender<Answer>)>>,

@@ -1,5 +1,5 @@
-//! Sends requests to a machine in one of three forms. Dropping a request kills its program or closes its connection, but does not prove
-//! that the machine has stopped. `worker` obtains that proof.
+//! Sends requests to a machine through one of three drivers. Dropping a request kills its program or closes its connection, but the
+//! machine may keep moving. `worker` is responsible for confirming that it has stopped.
 
 mod exec;
 mod http;
@@ -94,7 +94,7 @@ impl Driver {
         answer?
     }
 
-    /// Ensures that a `--lines` program does not continue an action after a separate stop command, which the program does not see.
+    /// Prevents a `--lines` program from continuing its action. The program can't tell that a separate stop command has been run.
     pub(crate) async fn abandon_action(&self) {
         if self.stop_command.is_some() {
             self.restart_program().await;
@@ -117,7 +117,8 @@ impl Driver {
     }
 }
 
-/// Needs no quoting, because the session accepts only known actions. All other values are passed as variables.
+/// Appends the verb without quoting. This is safe because the session accepts only known actions, and all other values are passed as
+/// variables.
 fn append_verb(command: &str, verb: &str) -> String {
     format!("{} {verb}", command.trim_end())
 }

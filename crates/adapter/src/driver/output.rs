@@ -1,4 +1,4 @@
-//! Reads a program's output line by line. No output may exhaust the adapter's memory or flood its log.
+//! Reads a program's output line by line, with limits so that it can't exhaust the adapter's memory or flood the log.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use crate::message::Failure;
 pub(super) const MESSAGE_BYTES_MAX: usize = 64 * 1_024;
 const WINDOW: Duration = Duration::from_secs(10);
 const WINDOW_BYTES_MAX: usize = 1_024 * 1_024;
-/// A shorter line counts as this many bytes, because each line costs time.
+/// Minimum number of bytes counted for each line, because even short lines take time to process.
 const LINE_BYTES_MIN: usize = 32;
 const WINDOW_LOG_LINES_MAX: usize = 100;
 const LOG_CHARS_MAX: usize = 500;

@@ -31,7 +31,7 @@ pub(super) fn arrange_last_stop(
     }
 }
 
-/// Sends `stop` to the HTTP server in the sentinel's variables. This is `brigade robot --last-stop`.
+/// Implements `brigade robot --last-stop`, which sends `stop` to the HTTP server named in the sentinel's environment.
 pub async fn send_last_stop() -> Result<(), Error> {
     let (id, url) = (read_variable("DEVICE_ID")?, read_variable::<String>("DEVICE_URL")?);
     let mut request = Request::for_control(&id, "stop", read_variable("DEVICE_LANE")?);

@@ -62,7 +62,7 @@ impl Shell {
     }
 
     pub(super) fn dismiss_sentinel(&self) {
-        // If this fails, the stop command merely runs once more.
+        // A failure is harmless, because it only causes the stop command to run again.
         let _ = writeln!(&self.sentinel_input.1);
     }
 
@@ -110,7 +110,7 @@ fn find_group(leader: &Child) -> Pid {
     leader.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).expect("the process has not been awaited")
 }
 
-/// Describes a program's end. A shell reports signal N as 128 + N, and a program that it can't run as 126 or 127.
+/// Describes how a program exited. A shell exits with 128 + N for signal N, and with 126 or 127 if it can't run the program.
 pub(super) fn describe_exit(status: ExitStatus, last_error: &str) -> Failure {
     let detail = if last_error.is_empty() { "the program ended without an error message" } else { last_error };
     match status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0)) {

@@ -32,7 +32,8 @@ impl Driver {
         }
     }
 
-    /// An oven gets no `stop` that would show that its program is running. A timed unload could then deliver a raw pizza.
+    /// For an oven, first waits until its `--lines` program sends a message. Ovens are never sent `stop`, so nothing else shows that
+    /// the program is running. Without this check, a timed unload could deliver a raw pizza.
     async fn confirm_without_status(&self) {
         if matches!(self.form, Form::Lines(_)) && self.panel.facts.kind == DeviceKind::Oven {
             tracing::info!(

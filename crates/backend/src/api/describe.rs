@@ -21,7 +21,7 @@ fn problems(shape: &Shape) -> Vec<Kind> {
         kinds.extend([Kind::Unauthenticated, Kind::Forbidden, Kind::TooManyRequests, Kind::Storage]);
     }
     if !shape.is_read {
-        // The headers with the actor and the reason are validated.
+        // The request can be rejected for an invalid actor or reason header.
         kinds.push(Kind::Invalid);
     }
     if shape.takes("path", "id") {

@@ -77,7 +77,8 @@ fn find_refusal(action: &str, response: &Response) -> Option<Kind> {
 }
 
 async fn record_refusal(backend: &Backend, caller: &Caller, entry: AuditEntry) {
-    // Whole seconds, because the limiter rounds each refill down. During a flood, a slow bucket would otherwise never refill.
+    // Use whole seconds, because the limiter rounds each refill down. Otherwise, a bucket with a low rate would never refill during a
+    // flood of requests.
     if backend.0.limits.refusals.take(caller.key(), backend.now().ms / 1_000 * 1_000).is_err() {
         return;
     }

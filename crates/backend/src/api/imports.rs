@@ -1,4 +1,5 @@
-//! Endpoints that accept orders in the formats of other platforms, and return status updates for them. `crate::import` translates.
+//! Endpoints that accept orders in other platforms' formats, and return status updates for them. `crate::import` converts between the
+//! formats.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -21,9 +22,9 @@ use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::views::OrderView;
 
-/// Platforms often hold a pre-order back until shortly before its time. Within this distance from that time, it is made at once.
+/// A pre-order that is due within this time is made immediately. Platforms often send pre-orders only shortly before they are due.
 const IMMINENT_MS: u64 = 30 * 60_000;
-/// Minimum promise for such an order, so that it is not refused for being late.
+/// Minimum time promised for a pre-order that is made immediately, so that it is not refused for being late.
 const PROMISE_MS_MIN: u64 = 10 * 60_000;
 
 /// `POST /v1/imports/{id}`: places or cancels an order that is in a platform's format.

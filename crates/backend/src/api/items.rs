@@ -21,10 +21,10 @@ use super::views::OrderView;
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ItemsBody {
-    /// The complete list, including the items that stay. Their sequence does not matter.
+    /// The complete list of items, including unchanged ones, in any order.
     #[schema(min_items = 1, max_items = 100)]
     items: Vec<Item>,
-    /// The items that the caller last saw or requested. If the order has other items by now, the request is refused.
+    /// The items that the caller last saw or requested. The request is refused if the order's items have changed since then.
     #[serde(default)]
     previous_items: Option<Vec<Item>>,
 }

@@ -124,7 +124,7 @@ pub async fn show(
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an order.
 ///
-/// An unknown ID gets 404, but is remembered for a day. If its order still arrives, it is cancelled at once.
+/// An unknown ID returns 404, but the cancellation is kept for a day. If the order arrives in that time, it is cancelled immediately.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/cancellation",

@@ -54,11 +54,11 @@ pub struct OrderView {
     pub promise_in_ms: i64,
     /// Requested time of an order for later.
     pub ready_at: Option<String>,
-    /// True while an order for later is waiting for its time.
+    /// True if this is an order for later that is not yet due to start.
     pub scheduled: bool,
-    /// Items that the client has asked for instead, until the kitchen has answered.
+    /// Replacement items that the client has requested. Present only until the kitchen answers.
     pub requested_items: Option<Vec<brigade_protocol::Item>>,
-    /// Reason why the last request for other items was not carried out.
+    /// Reason why the last request to change the items was refused.
     pub change_refused: Option<String>,
     /// Location of the client.
     pub place: Option<Place>,

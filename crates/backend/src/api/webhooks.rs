@@ -37,7 +37,7 @@ pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Resu
 
 /// `PUT /v1/webhooks/{id}`: adds or changes a webhook.
 ///
-/// This needs a root token, because a webhook outlasts the token that added it.
+/// Requires a root token, because a webhook stays active after the token that added it expires or is revoked.
 #[utoipa::path(
     put,
     path = "/v1/webhooks/{id}",

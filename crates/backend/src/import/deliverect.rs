@@ -60,7 +60,8 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
 fn list_lines(products: &[Product], factor: usize, remark: &str) -> Vec<Line> {
     let expand = |product: &Product| {
         let count = product.quantity.saturating_mul(factor);
-        // An inherited remark of this length is refused later. Copying all of it for each product could exhaust the memory.
+        // Truncate the inherited remark, because copying it in full for each product could exhaust memory. A remark this long is
+        // refused later anyway.
         let note = format!("{remark:.1000} {}", join_remark(product));
         // A combo without sub-items counts as a product, so it must be a recipe or be listed in `ignore`.
         if product.is_combo && !product.sub_items.is_empty() {

@@ -22,7 +22,7 @@ pub struct Mapping {
     pub options: BTreeMap<String, Choice>,
     /// Products and modifiers that the kitchen does not make, such as drinks.
     pub ignore: BTreeSet<String>,
-    /// Zone of times without an offset, such as `Europe/Rome`. Only TastyIgniter sends such times.
+    /// Time zone for times that have no UTC offset, such as `Europe/Rome`. Only TastyIgniter sends such times.
     pub time_zone: Option<String>,
 }
 
@@ -32,7 +32,7 @@ pub(super) struct ForeignOrder {
     pub number: String,
     pub guest_name: Option<String>,
     pub note: Option<String>,
-    /// RFC 3339. None: as soon as possible.
+    /// Requested time (RFC 3339). None means as soon as possible.
     pub ready_at: Option<String>,
     pub lines: Vec<Line>,
 }
@@ -53,7 +53,7 @@ impl Mapping {
             if line.count > ITEMS_MAX - items.len() {
                 return Err(refuse(format!("the order has more than {ITEMS_MAX} pizzas: split it")));
             }
-            // The item is checked before it is copied, because its size has no limit yet.
+            // Validate the item before copying it, because it could still be arbitrarily large.
             let item: brigade_protocol::Item = serde_json::from_value(self.translate_line(&line)?)?;
             item.check().map_err(refuse)?;
             items.extend(std::iter::repeat_n(item, line.count));

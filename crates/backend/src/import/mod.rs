@@ -1,4 +1,4 @@
-//! Translates the orders of other platforms into Brigade's, and an order's state back into their status updates.
+//! Converts orders from other platforms to Brigade's format, and converts order states to status updates for those platforms.
 //!
 //! All functions are pure. `api::imports` calls them. tests/golden/imports contains examples, and names the source of each format.
 
@@ -28,7 +28,7 @@ pub enum Platform {
     TastyIgniter,
 }
 
-/// The meaning of a platform's payload.
+/// The result of translating a platform's payload.
 #[derive(Debug)]
 pub struct Import {
     /// The platform's name and its order ID, such as `square/CAISEN`. An order's `reference` begins with it.

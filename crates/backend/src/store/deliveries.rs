@@ -1,6 +1,7 @@
 //! The queue and log of webhook messages. A message is queued in the same transaction as the status change.
 //!
-//! Every instance sends messages. It claims one by postponing it, so another instance takes over if the first one dies.
+//! Every instance sends messages. An instance claims a message by postponing its next attempt. If that instance dies, another one sends
+//! the message.
 
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
@@ -32,7 +33,8 @@ fn delivery_of(row: &AnyRow) -> Result<Delivery, Error> {
     })
 }
 
-/// Queues the order's new status for each webhook that may see it. The caller has locked the order's row, so the numbers increase.
+/// Queues the order's new status for each webhook that may see it. The caller must have locked the order's row, so that deliveries are
+/// numbered in sequence.
 pub(super) async fn queue_deliveries(
     connection: &mut AnyConnection,
     order: &Id,

@@ -39,7 +39,8 @@ pub async fn find_early_cancellation(
     query.fetch_optional(connection).await?.map(|row| text(&row, "reason")).transpose()
 }
 
-/// Serializes an order and its cancellation, which could otherwise miss each other. SQLite has only one writer anyway.
+/// Prevents an order and its cancellation from being stored concurrently, in which case neither transaction might see the other. SQLite
+/// needs no lock, because it has only one writer.
 async fn lock_order_id(connection: &mut AnyConnection, order: &Id) -> Result<(), Error> {
     if connection.backend_name() == "PostgreSQL" {
         let sql = "SELECT 1 AS one FROM pg_advisory_xact_lock(hashtext($1))";

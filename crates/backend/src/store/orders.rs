@@ -151,7 +151,7 @@ impl Store {
         let kitchen = word(&filter.kitchen);
         // Every variant of the statement uses all parameters, so the bindings are always the same.
         sql += " AND ($1 = '' OR kitchen = $1) AND ($2 = '' OR placed_wall < $3 OR (placed_wall = $3 AND id < $2))";
-        // Without an OR, the database can use the index of owners.
+        // Avoid OR, so that the database can use the index on the owner.
         sql += if filter.owner.is_some() { " AND client = $5" } else { " AND $5 = ''" };
         sql += " ORDER BY placed_wall DESC, id DESC LIMIT $4";
         let query =
@@ -231,7 +231,7 @@ pub async fn lock_order(connection: &mut AnyConnection, order: &Id) -> Result<Op
     order_in(connection, order).await
 }
 
-/// Writes the items of a locked order and the record of their changes, and adds `what` to its history.
+/// Updates a locked order's items and amendment record, and appends `what` to its history.
 pub async fn amend_order(
     connection: &mut AnyConnection,
     row: &mut OrderRow,

@@ -45,7 +45,8 @@ pub struct Holder {
 }
 
 impl Holder {
-    /// Returns the owner of the orders that this holder places. The prefix keeps an operator's orders from a client with the same name.
+    /// Returns the owner name for orders that this holder places. Operators get a prefix, so that a client with the same name can't
+    /// access their orders.
     pub fn owner(&self) -> String {
         match self.role {
             Role::Client => self.name.clone(),
@@ -91,7 +92,7 @@ fn token_of(row: &AnyRow) -> Result<TokenRow, Error> {
     let (id, hash, role) = (text(row, "id")?, text(row, "hash")?, text(row, "role")?);
     let role = Role::from_word(&role).ok_or_else(|| Error::Content(format!("a token's role is {role:?}")))?;
     Ok(TokenRow {
-        // Earlier versions stored no ID. `token_in` derives the same one.
+        // Earlier versions stored no ID, so derive one from the hash, as `token_in` does.
         id: if id.is_empty() { hash.chars().take(16).collect() } else { id },
         hash,
         holder: Holder { role, name: text(row, "name")? },

@@ -41,7 +41,7 @@ pub async fn put_webhook(
     rotate_secret: bool,
     entry: AuditEntry,
 ) -> Result<(), Error> {
-    // An order that changed while an earlier webhook with this ID was being removed may have left a delivery.
+    // An earlier webhook with this ID may have left a delivery behind, if an order changed while that webhook was being removed.
     delete_orphans(connection, &new.id).await?;
     let shop = new.shop.unwrap_or_default();
     // The new shop must not receive the deliveries of the old one.

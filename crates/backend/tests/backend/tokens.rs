@@ -43,7 +43,7 @@ both! {
         api.place("o1").await;
         let secret = api.add_client("t1", "shop").await;
         let streams = [api.follow(&secret, "o1").await, second.follow(&secret, "o1").await];
-        // When one poll is refused, the other one is waiting.
+        // Once one poll has been refused, the other one must be waiting.
         let poll = || Box::pin(second.read(&secret, "/v1/orders/o1?after_revision=1&wait=60"));
         let (_, waiting) = futures::future::select(poll(), poll()).await.factor_first();
         assert_eq!(api.delete(&api.operator, "/v1/tokens/t1").await.0, 200);

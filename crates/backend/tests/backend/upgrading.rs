@@ -72,7 +72,7 @@ async fn new_sqlite_files_are_private() {
     assert_eq!(read_modes(dir.path()), [0o600; 3]);
 }
 
-/// sqlx also accepts older versions, which can corrupt a database in WAL mode.
+/// sqlx also accepts older SQLite versions, which can corrupt a database in WAL mode.
 #[tokio::test]
 async fn bundled_sqlite_contains_wal_fix() {
     let pool = sqlx::SqlitePool::connect("sqlite::memory:").await.unwrap();

@@ -75,7 +75,7 @@ both! {
 
     async fn webhook_needs_root_and_public_target_and_hides_secret(site: Site) {
         let api = &site.first;
-        // Without orders, nothing is sent.
+        // The test places no orders, so nothing is sent to this address.
         let body = json!({ "url": "https://192.0.43.8/private-path" });
         assert_eq!(api.put("/v1/webhooks/w", &body).await.0, 403);
         assert_eq!(put_webhook(api, "w", json!({ "url": api.url })).await["type"], "urn:brigade:problem:webhook-target");

@@ -13,7 +13,7 @@ const PLACEHOLDERS: [&str; 2] = ["change-me", "changeme"];
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BrokerUser {
-    /// A user that all nodes share. None: this node's own user.
+    /// A user that all nodes share. If None, this node connects as its own user.
     #[serde(default)]
     pub name: Option<String>,
     #[serde(default)]
@@ -31,7 +31,8 @@ impl std::fmt::Debug for BrokerUser {
 }
 
 impl BrokerUser {
-    /// Returns the name of a node's own user. It is deliberately not a valid device ID, so neither can pose as the other.
+    /// Returns a node's own user name. The name is deliberately not a valid device ID, so nodes and devices can't impersonate each
+    /// other.
     pub fn name_of(node: NodeId) -> String {
         format!("controller@{node}")
     }

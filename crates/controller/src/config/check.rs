@@ -84,7 +84,7 @@ fn brokers(config: &Config, faults: &mut Vec<Error>) {
     };
     for (n, url) in config.brokers.iter().enumerate() {
         if url.contains('@') {
-            // Unlike the errors below, this one must not show the URL.
+            // Leave the URL out of this error, because it contains credentials.
             faults
                 .push(Error::Value(format!("entry {} in brokers contains a user or password: use broker_user", n + 1)));
             continue;

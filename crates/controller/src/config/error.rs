@@ -8,7 +8,7 @@ use figment::error::Kind;
 
 use brigade_kitchen::NodeId;
 
-/// Tables that contain a secret. By mistake, a file may have the secret in place of the table.
+/// Tables that contain a secret. A file may mistakenly assign the secret directly to the table's name.
 const TABLES_WITH_SECRETS: [&str; 3] = ["access", "backend", "broker_user"];
 
 /// A configuration error.
@@ -76,7 +76,7 @@ pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
     let line = before.matches('\n').count() + 1;
     let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
     let why = error.message().lines().collect::<Vec<_>>().join(" ");
-    // The parser quotes a number that is out of range. The number may be a secret that lacks its quotes.
+    // The parser's error message includes an out-of-range number, which may be a secret that was written without quotes.
     let why =
         if why.contains("integer `") { "the number is too large: put text in double quotes".to_owned() } else { why };
     Error::Syntax { path: path.to_owned(), line, column, why }

@@ -15,7 +15,7 @@ const TITLE_LENGTH_MAX: usize = 100;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SiteConfig {
-    /// Display name. None: the value of `kitchen`.
+    /// Display name. Defaults to the value of `kitchen`.
     pub title: Option<String>,
     /// Name of an IANA time zone, such as `America/Chicago`.
     pub time_zone: String,
@@ -30,7 +30,7 @@ impl Default for SiteConfig {
 }
 
 impl SiteConfig {
-    /// Generated files omit a default section, so that earlier releases can read them.
+    /// Returns true if all values are defaults. Generated files then omit the section, so that earlier releases can read them.
     pub(super) fn is_default(&self) -> bool {
         *self == Self::default()
     }
@@ -51,7 +51,8 @@ impl SiteConfig {
     }
 
     fn find_day_start(&self, date: Date) -> Result<u64, String> {
-        // If the clocks skip the start time, the day begins that much later. If they repeat it, the first occurrence counts.
+        // If a clock change skips the start time, the start is delayed by the length of the gap. If the time occurs twice, the first
+        // occurrence is used.
         let start = self.load_zone()?.to_timestamp(date.to_datetime(self.parse_day_start()?));
         // Only the last days of the year 9999 are out of range.
         Ok(start.map_or(u64::MAX, |start| u64::try_from(start.as_millisecond()).unwrap_or(0)))

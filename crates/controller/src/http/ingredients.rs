@@ -40,7 +40,7 @@ pub struct CountBody {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeliveryBody {
-    /// ID of your choice, such as the number of the delivery note. Retries of an ingredient's last 32 deliveries change nothing.
+    /// ID of your choice, such as the delivery note number. Retrying any of the ingredient's last 32 deliveries has no effect.
     id: DeliveryId,
     /// Amount to add.
     #[schema(minimum = 1, maximum = 1_000_000_000)]
@@ -68,7 +68,7 @@ pub async fn list(State(api): State<Api>, Query(query): Query<Plain>) -> StockAn
 
 /// `POST /v1/ingredients/{id}/count`: sets the stock of an ingredient.
 ///
-/// From then on, each preparation reduces it.
+/// After a count, the stock is reduced whenever a pizza is prepared with the ingredient.
 #[utoipa::path(
     post,
     path = "/v1/ingredients/{id}/count",

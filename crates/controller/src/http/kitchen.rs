@@ -114,7 +114,7 @@ pub struct ZoneBody {
     #[serde(default)]
     #[schema(max_length = 200)]
     reason: Option<String>,
-    /// Owners of other people's holds to end, exactly as shown in `holds`. Requires a reason. Only for resuming.
+    /// Other people whose holds should be ended, named exactly as in `holds`. Requires a reason, and applies only when resuming.
     #[serde(default, rename = "override")]
     #[schema(max_items = 8)]
     overrides: Vec<String>,

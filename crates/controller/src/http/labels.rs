@@ -16,7 +16,7 @@ use super::extract::{Consistency, Id, PizzaPath, Query};
 use super::pizzas::{find_closed_order, find_open_order, unknown};
 use super::problems::{Kind, Problem};
 
-/// Labels are drawn one at a time, so that a flood of requests can't take all processors from the leader.
+/// Labels are drawn one at a time, so that a flood of requests can't starve the leader of CPU time.
 static DRAWING: Semaphore = Semaphore::const_new(1);
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

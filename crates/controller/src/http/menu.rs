@@ -35,7 +35,8 @@ pub struct SoldOutBody {
     kind: ArticleKind,
     /// ID of the recipe, option, size or ingredient.
     id: IdText,
-    /// Time when it is available again, at most a year ahead. Default: until it is marked as available.
+    /// Time when the article becomes available again, at most a year ahead. By default, it stays sold out until it is marked as
+    /// available.
     #[schema(value_type = Option<Moment>)]
     until: Option<String>,
     /// Your name.
@@ -77,7 +78,7 @@ pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<
 
 /// `POST /v1/menu/sold-out`: pauses a recipe, an option or an ingredient.
 ///
-/// New orders that need it are refused, and the main backend sends them to other kitchens. Accepted orders are still made.
+/// New orders that need the article are refused, and the main backend sends them to other kitchens. Accepted orders are still made.
 #[utoipa::path(
     post,
     path = "/v1/menu/sold-out",

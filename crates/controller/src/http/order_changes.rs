@@ -22,10 +22,10 @@ use super::views::order::OrderView;
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "items": ["margherita", "diavola"] })))]
 pub struct ItemsBody {
-    /// The complete list, including the items that stay. Their sequence does not matter.
+    /// The complete list of items, including unchanged ones, in any order.
     #[schema(min_items = 1, max_items = 1_000)]
     items: Vec<Item>,
-    /// The items that the caller last saw. If the order has other items by now, the request is refused.
+    /// The items that the caller last saw. The request is refused if the order's items have changed since then.
     #[serde(default)]
     #[schema(min_items = 1, max_items = 1_000)]
     previous_items: Option<Vec<Item>>,
@@ -41,7 +41,7 @@ pub struct ItemsBody {
 
 /// `PUT /v1/orders/{id}/items`: adds, changes or removes items of an open order.
 ///
-/// Items that stay keep their pizzas. If an item that has been started is missing from the list, nothing changes.
+/// Unchanged items keep their pizzas. If the list omits an item that has already been started, the order is not changed.
 #[utoipa::path(
     put,
     path = "/v1/orders/{id}/items",

@@ -41,7 +41,7 @@ pub struct NewOrderBody {
     #[serde(default)]
     #[schema(value_type = Option<u64>, maximum = 86_400_000)]
     pub(super) promise_ms: Option<Millis>,
-    /// Makes this an order for later: the time at which it should be ready, at most 30 days ahead. Excludes `promise_ms`.
+    /// Time at which an order for later should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
     #[serde(default)]
     pub(super) ready_at: Option<brigade_web::Timestamp>,
     /// Short number that staff call out, such as `7`. It need not be unique.
@@ -235,7 +235,7 @@ pub async fn withdraw(
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an open order.
 ///
-/// An unknown ID gets 404, but is remembered for a day. If its order still arrives, it is cancelled at once.
+/// An unknown ID returns 404, but the cancellation is kept for a day. If the order arrives in that time, it is cancelled immediately.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/cancellation",
@@ -256,7 +256,7 @@ pub async fn cancel(
     let asked = requester.audit_context(&said)?;
     let reason = if asked.reason.is_empty() { format!("cancelled by {}", asked.actor) } else { asked.reason.clone() };
     api.write(asked, Command::CancelOrder { order: id.clone(), reason }).await?;
-    // If the ID was unknown, another shop may have used it since.
+    // If the ID was unknown, another shop may have placed an order with it in the meantime.
     let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| OrderView::archived(archived));
     api.find_here(&id, |_, _, _| None, closed).await?.or(|| unknown(&id))
 }

@@ -55,7 +55,8 @@ pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
     }
 }
 
-/// Detects DNS rebinding. Browsers always send the `Host` header. With tokens, this check is unnecessary, because the foreign page has none.
+/// Detects DNS rebinding from the `Host` header, which browsers always send. The check is unnecessary if tokens are required, because
+/// an attacker's page has no token.
 fn has_foreign_host(api: &Api, headers: &HeaderMap) -> bool {
     let is_member = |host: &str| addresses(api).iter().any(|address| address.eq_ignore_ascii_case(host));
     let is_ours = |host: &str| brigade_web::is_allowed_host(host, &api.sources().access.names) || is_member(host);

@@ -28,7 +28,7 @@ pub struct OverrideBody {
     #[serde(default)]
     #[schema(max_length = 200)]
     pub(super) reason: Option<String>,
-    /// Owners of other people's holds to end, exactly as shown in `holds`. Requires a reason.
+    /// Other people whose holds should be ended, named exactly as in `holds`. Requires a reason.
     #[serde(default, rename = "override")]
     #[schema(max_items = 8)]
     pub(super) overrides: Vec<String>,
@@ -52,7 +52,7 @@ impl OverrideBody {
         if api.node().with_kitchen(Kitchen::rules) < Rules::OWNED_HOLDS {
             return Ok(asked);
         }
-        // The kitchen refuses an override without a reason. Invisible characters must not pass for one.
+        // The kitchen requires a reason for an override. Text that consists only of invisible characters must not count as a reason.
         if !overrides.is_empty() && !asked.reason.contains(char::is_alphanumeric) {
             asked.reason.clear();
         }

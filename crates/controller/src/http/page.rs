@@ -106,7 +106,8 @@ fn described(file: File) -> Paths {
     ),
 )]
 async fn index(State(api): State<Api>, headers: HeaderMap) -> Response {
-    // The page is public, so its policy lists only ports. After signing in, the page narrows it to the members (assets/page/link.js).
+    // The page is public, so its Content Security Policy lists ports but no hosts. After sign-in, the page restricts the policy to the
+    // cluster's members (assets/page/link.js).
     let allow_port =
         |address: &String| address.rsplit_once(':').map(|(_, port)| format!(" http://*:{port} https://*:{port}"));
     let ports: BTreeSet<String> = origin::addresses(&api).iter().filter_map(allow_port).collect();

@@ -55,7 +55,7 @@ problems! {
     NoSuchRecipe = 404 "no-such-recipe" "No such recipe",
     /// The menu has no such recipe, option or ingredient.
     NotOnMenu = 404 "not-on-menu" "Not on the menu",
-    /// An item needs something that is sold out. `sold_out` names it, and `until` is the end of its mark, if any.
+    /// An item needs an article that is sold out. `sold_out` names the article, and `until`, if present, says when it becomes available again.
     SoldOut = 409 "sold-out" "Sold out",
     /// The order can no longer be cancelled. `order_status` contains its status.
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",

@@ -23,7 +23,7 @@ pub const PATH: &str = "/v1/quotes";
 
 /// `POST /v1/quotes`: estimates when an order would be ready, without placing it.
 ///
-/// With `ready_at`, it also checks that the kitchen has room at that time.
+/// If `ready_at` is set, the request also checks that the kitchen has capacity at that time.
 #[utoipa::path(
     post,
     path = "/v1/quotes",

@@ -1,7 +1,7 @@
 //! Delays reconnects to a broker. Used by `link`.
 //!
-//! Two nodes with the same client ID disconnect each other. The node whose cluster has the devices has priority: it returns at once,
-//! while the other one stays away for longer each time.
+//! Two nodes with the same client ID disconnect each other. The node whose cluster controls the devices has priority and reconnects
+//! immediately. The other node waits longer after each disconnect.
 
 use std::time::{Duration, Instant};
 
@@ -10,10 +10,10 @@ use tokio::time::sleep;
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(500);
 
-/// Maximum pause of a node without priority, whose connections are accepted and then closed.
+/// Maximum reconnect delay for a node without priority when its connections are accepted and then closed.
 const ABSENCE_MAX: Duration = Duration::from_secs(300);
 
-/// A connection that lasts this long was not displaced by a node with priority.
+/// A connection that lasts this long is considered stable: a node with priority would have displaced it sooner.
 const STABLE: Duration = Duration::from_secs(2);
 
 #[derive(Default)]

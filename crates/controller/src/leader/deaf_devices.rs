@@ -11,7 +11,8 @@ use super::tenure::Shared;
 
 const TICK: Duration = Duration::from_secs(1);
 
-/// Period of heartbeats after which such a device counts as deaf. It lets the device try more than one broker.
+/// How long a device may send heartbeats without adopting the epoch before it counts as deaf. This gives it time to try more than one
+/// broker.
 const DEAF_MS: Millis = 10_000;
 
 /// Runs for the whole tenure.

@@ -132,7 +132,8 @@ pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<Al
     let (now, idx) = (&kitchen.meta().held_zones, kitchen.meta().index);
     let said = std::mem::replace(&mut memory.held_zones, now.clone());
     let held = now.difference(&said).map(|zone| (zone, ZoneOp::Hold));
-    // A resume would also release devices that another hold still covers. In that case, only the leases announce the change.
+    // Don't send a resume if another hold still covers any of the devices, because it would release them too. The devices then learn of
+    // the change from their leases.
     let is_free = |zone: &&String| {
         let mut devices = kitchen.devices().filter(|device| zone.is_empty() || device.facts.zone == **zone);
         !devices.any(|device| kitchen.is_held(&device.id))

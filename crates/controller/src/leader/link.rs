@@ -174,7 +174,8 @@ impl Links {
 
     fn mqtt_options(&self, link: usize) -> MqttOptions {
         let mut client_id = format!("brigade-{}-{}", self.options.kitchen, self.options.node);
-        // Keeps a copy of this node from disconnecting it. Brokers with users tie the client ID to the user, so `Backoff` must suffice.
+        // A random suffix prevents this node and a copy of it from disconnecting each other. Brokers with authentication tie the client
+        // ID to the user, so in that case we rely on `Backoff`.
         if self.options.credentials.is_none() {
             client_id += &format!("-{:08x}", rand::random::<u32>());
         }

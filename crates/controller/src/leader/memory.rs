@@ -64,7 +64,7 @@ pub struct Memory {
     pub unsettled: BTreeSet<DeviceId>,
     /// Facts that the kitchen refused, for each device. They are not proposed again.
     pub refused: BTreeMap<DeviceId, Facts>,
-    /// True once the log has warned of a conveyor oven that needs a newer rules version.
+    /// True once a warning has been logged about a conveyor oven that needs a newer rules version.
     pub has_deferred_conveyor: bool,
     /// Last proposed report from each device.
     pub reports: BTreeMap<DeviceId, Report>,

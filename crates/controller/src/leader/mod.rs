@@ -61,7 +61,7 @@ pub struct Options {
     pub brokers: Vec<String>,
     /// User name and password for the brokers.
     pub credentials: Option<(String, String)>,
-    /// Key that signs all messages to devices. None: messages are not signed.
+    /// Key used to sign all messages to devices. If None, messages are not signed.
     pub signing_key: Option<protocol::signature::SigningKey>,
     /// Whether devices that don't verify signatures may join a kitchen that signs its messages.
     pub allow_unsigned_devices: bool,

@@ -9,7 +9,7 @@ use tokio::sync::watch;
 use brigade_mqtt::Message;
 use brigade_protocol::{ClusterId, Leader, cluster, decode};
 
-/// Maximum number of leader messages to keep, because a follower never reads them.
+/// Maximum number of leader messages to keep. A limit is needed because a follower never reads them.
 const ANNOUNCEMENTS_MAX: usize = 64;
 
 #[derive(Default)]
@@ -26,7 +26,7 @@ pub(super) struct Announcement {
     pub leader: Leader,
     pub sender: Option<ClusterId>,
     pub is_retained: bool,
-    /// True if it is signed as this node would sign it.
+    /// True if the message is signed the same way as this node's own messages.
     pub is_trusted: bool,
 }
 

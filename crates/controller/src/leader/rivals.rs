@@ -18,13 +18,13 @@ use brigade_protocol::LeaderState;
 use super::presence::Announcement;
 use super::tenure::Shared;
 
-/// Interval of the checks while a new cluster listens.
+/// Interval between checks while a new cluster is listening for rivals.
 const LISTENING_TICK: Duration = Duration::from_millis(10);
-/// Interval of all later checks. It limits how often two clusters answer each other.
+/// Interval between checks after the listening phase. It limits how often two clusters answer each other.
 const TICK: Duration = Duration::from_millis(500);
-/// Interval of the probes after this cluster has yielded, because the other cluster may miss one.
+/// Interval between probes after this cluster has yielded. Probes are repeated because the other cluster may miss one.
 const REMINDER_MS: Millis = 5_000;
-/// Time in which a running leader answers a probe, even during a failover.
+/// Time allowed for a running leader to answer a probe. It is long enough to cover a failover.
 const ANSWER_MS: Millis = 3_000;
 /// How long a new cluster waits for a broker that it can't reach, if it can reach another.
 const UNREACHABLE_MS: Millis = 2_000;
@@ -34,11 +34,11 @@ const DISPLACED_MS: Millis = 60_000;
 /// Watches the leader messages during one tenure.
 pub(super) struct RivalWatch {
     shared: Arc<Shared>,
-    /// Brokers on which another cluster has published. It may no longer exist.
+    /// Brokers on which another cluster has published. That cluster may no longer exist.
     used: BTreeSet<usize>,
     /// Brokers that have delivered another cluster's claim in this tenure.
     contested: BTreeSet<usize>,
-    /// Brokers that have returned this cluster's probe, and therefore also any retained message.
+    /// Brokers that have echoed this cluster's probe, and so must already have delivered any retained message.
     echoed: BTreeSet<usize>,
 }
 
@@ -80,7 +80,8 @@ impl RivalWatch {
         }
     }
 
-    /// Returns the cluster that claims the devices, or None if they are free. Signatures don't matter here: a copy may have another key.
+    /// Returns the cluster that claims the devices, or None if they are unclaimed. Signatures are ignored, because a copy of this
+    /// cluster may use a different key.
     async fn listen(&mut self) -> Option<Rival> {
         loop {
             self.learn_cluster_id();
@@ -108,7 +109,7 @@ impl RivalWatch {
         })
     }
 
-    /// Records the rival. Under older rules versions, that is impossible, and this cluster stays silent for the whole tenure.
+    /// Records the rival. Older rules versions can't record it, so this cluster then stays silent for the whole tenure.
     async fn yield_to(&self, rival: Rival) {
         warn!(
             "Another cluster ({rival}) runs kitchen {}, so this one instructs no devices",
@@ -146,7 +147,8 @@ impl RivalWatch {
         }
         let claim = (heard.leader.st == LeaderState::Up).then(|| heard.leader.epoch.incarnation());
         let is_running = match claim {
-            // This node replaces the retained message on each connection, so only the first one can be old.
+            // This node replaces the retained message whenever it connects, so only the first claim received from a broker can be
+            // stale.
             Some(_) => !self.contested.insert(heard.link) || !heard.is_retained,
             None => heard.leader.epoch == Epoch(0),
         };
@@ -166,7 +168,7 @@ impl RivalWatch {
     }
 
     fn note_broker_use(&mut self, heard: &Announcement) {
-        // A retained probe has replaced an unknown message.
+        // A retained probe may have overwritten another cluster's message, so treat the broker as used.
         let is_probe = heard.leader.epoch == Epoch(0);
         if self.is_foreign(heard) || (is_probe && heard.is_retained) {
             self.used.insert(heard.link);

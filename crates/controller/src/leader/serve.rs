@@ -40,7 +40,7 @@ const ZONE_TTL: Duration = Duration::from_secs(5);
 /// Polling interval for the other replicas' heartbeat reports, in milliseconds.
 const ASK_OTHERS_MS: Millis = 1_000;
 
-/// Limits warnings about invalid messages to 100, and then one per second. `Throttle` does not cover invalid topics.
+/// Limits warnings about invalid messages to a burst of 100, followed by one per second. `Throttle` does not cover invalid topics.
 static WARNINGS: LazyLock<Limiter<()>> = LazyLock::new(|| Limiter::new(Bucket { per_s_milli: 1_000, burst: 100 }));
 
 /// Processes messages from devices until the connections are closed or a report can't be recorded.
@@ -115,7 +115,7 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
 
 fn meaning_of(shared: &Shared, inbound: &Inbound) -> Result<Meaning, brigade_protocol::Error> {
     let (kitchen_name, topic) = Topic::parse(inbound.message.topic())?;
-    // Until this cluster claims the devices, a state with its epoch can only refer to another cluster.
+    // If this cluster has not claimed the devices yet, a state report with a matching epoch must be meant for another cluster.
     let is_premature = topic.leaf() == Leaf::State && !shared.links.presence.is_claiming();
     if kitchen_name != shared.options.kitchen || is_premature {
         return Ok(Meaning::Nothing);

@@ -32,8 +32,8 @@ impl Signing {
         Self { options, counter: AtomicU64::new(1), warnings: Mutex::default() }
     }
 
-    /// Signs a message if this node has a key. Devices ignore messages that overtake each other on a topic, so only one task may publish
-    /// on each topic, except on `ctl/leader`.
+    /// Signs a message if this node has a key. Devices ignore messages that arrive out of order on a topic, so only one task may
+    /// publish on each topic other than `ctl/leader`.
     pub fn sign_publication(&self, publication: Publication) -> Publication {
         let Some(key) = &self.options.signing_key else { return publication };
         let payload =
@@ -59,10 +59,10 @@ impl Signing {
         true
     }
 
-    /// Returns false for facts that must not add their device to the kitchen.
+    /// Returns false if the message contains the facts of a device that must not join the kitchen.
     pub fn admits_message(&self, kitchen: &Kitchen, topic: &Topic, message: &Message) -> bool {
         let Topic::Device(device, Leaf::Facts) = topic else { return true };
-        // The brokers give every user the topics of a device, including a user that the nodes share.
+        // Brokers let every user act as the device of the same name. Don't let the nodes' shared user join as a device.
         if self.options.credentials.as_ref().is_some_and(|(user, _)| user == device.as_str()) {
             return false;
         }

@@ -1,17 +1,18 @@
 //! Limits the rate of messages on each topic of each device, so that one device can't flood the log. Used by `serve::intake`.
 //!
-//! The latest message on a topic is never lost. Above the limit, it waits for its turn and replaces the message that was waiting. This
-//! is safe, because every message from a device is complete. Each topic has its own limit, so states never delay heartbeats.
+//! The latest message on a topic is never lost. A message that exceeds the limit is deferred, and replaces any earlier deferred
+//! message. This is safe because every device message is self-contained. Each topic has its own limit, so state reports never delay
+//! heartbeats.
 
 use std::collections::BTreeMap;
 
 use brigade_kitchen::Millis;
 use brigade_protocol::{Leaf, Topic};
 
-/// A topic that has been quiet may use its allowance for this period at once, in microseconds.
+/// Burst window, in microseconds. An idle topic may use its allowance for the whole window at once.
 const BURST_US: u64 = 5_000_000;
 
-/// Interval at which quiet topics are forgotten, so that invented device IDs can't accumulate.
+/// Interval at which idle topics are removed, so that bogus device IDs can't accumulate.
 const PRUNE_MS: Millis = 1_000;
 
 /// Rate limits for messages of type `M`. The caller passes in the time (CLOCK_BOOTTIME).
@@ -45,7 +46,7 @@ impl<M> Throttle<M> {
         !self.waiting.contains_key(topic) && self.charge_bucket(topic, now)
     }
 
-    /// Keeps a message until its turn. Returns true if it replaces an earlier one.
+    /// Stores a message until the rate limit allows it. Returns true if it replaces an earlier one.
     pub fn defer(&mut self, topic: Topic, message: M) -> bool {
         let has_warned = std::mem::replace(&mut self.buckets.entry(topic.clone()).or_default().has_warned, true);
         if !has_warned && let Topic::Device(device, leaf) = &topic {
@@ -58,7 +59,7 @@ impl<M> Throttle<M> {
         !self.waiting.is_empty()
     }
 
-    /// Returns the deferred messages whose turn has come.
+    /// Returns the deferred messages that are now due.
     pub fn release_due(&mut self, now: Millis) -> Vec<M> {
         let mut waiting = std::mem::take(&mut self.waiting);
         let due =
@@ -79,7 +80,7 @@ impl<M> Throttle<M> {
     }
 
     fn messages_per_s(&self, leaf: Leaf) -> u64 {
-        // In real time, a device's work causes less than one message per second.
+        // At normal speed, a device's work generates less than one message per second.
         let for_speed = self.speed.saturating_sub(1);
         match leaf {
             // The protocol allows 50 regular heartbeats per second, and instructions cause more.

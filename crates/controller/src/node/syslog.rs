@@ -18,13 +18,13 @@ use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{AuditRecord, Command};
 use brigade_replica::RaftNode;
 
-/// Maximum number of records per connection. With `REJECTION_WAIT`, this allows for more than one token's rate limit.
+/// Maximum number of records per connection. Even with `REJECTION_WAIT` per batch, throughput exceeds the rate limit of a single token.
 const BATCH_MAX: u64 = 5_000;
 /// Interval between checks for new records, and between retries.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Timeout for delivering one batch.
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(30);
-/// Time that a server or proxy has to reject a connection by closing it.
+/// How long to wait in case the server or a proxy rejects the connection by closing it.
 const REJECTION_WAIT: Duration = Duration::from_millis(500);
 /// Facility 13 (log audit) with severity 5 (notice).
 const PRIORITY: u8 = 13 * 8 + 5;

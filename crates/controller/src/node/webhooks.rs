@@ -23,7 +23,7 @@ impl ReplicatedQueue {
         self.0.is_leading() && self.0.sideline().is_none()
     }
 
-    /// Locks the kitchen for only one webhook at a time, because entries can't be applied in the meantime.
+    /// Locks the kitchen separately for each webhook, because entries can't be applied while the lock is held.
     fn list_jobs(&self, webhook: &Webhook) -> Vec<Job> {
         let now = self.0.now();
         self.0.with_kitchen(|kitchen| {

@@ -1,6 +1,6 @@
 //! The physics of a conveyor belt, for `World`. Distances are in milliseconds of travel.
 //!
-//! A running belt moves regardless of holds and connections. A pizza burns if the belt leaves it standing in the chamber.
+//! A running belt keeps moving during holds and disconnects. A pizza burns if it is left in the chamber on a stopped belt.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ struct Rider {
 }
 
 impl Belt {
-    /// Creates an empty belt that stands still.
+    /// Creates an empty, stopped belt.
     pub fn new(conveyor: Conveyor) -> Self {
         Self { conveyor, is_running: false, moved_at: 0, riders: BTreeMap::new() }
     }

@@ -58,7 +58,7 @@ impl Default for Faults {
 }
 
 impl Faults {
-    /// Returns true if a conveyor's belt stands still with these faults.
+    /// Returns true if these faults stop a conveyor's belt.
     pub(super) fn stops_belt(&self) -> bool {
         self.stuck || self.frozen || self.estop
     }

@@ -1,4 +1,5 @@
-//! Makes the device obey only one cluster: the first one that addresses this boot. Only a higher incarnation replaces that cluster.
+//! Binds the device to the first cluster that addresses it by its current boot ID. Only a cluster with a higher incarnation can take
+//! over.
 
 use super::memory::Memory;
 use super::{Output, Session};
@@ -17,7 +18,7 @@ impl Session {
     }
 
     fn may_switch_cluster(&self, message: &Message) -> bool {
-        // A broadcast is not enough, because brokers retain the announcements of clusters that no longer exist.
+        // A broadcast does not bind the device, because brokers retain announcements from clusters that no longer exist.
         let (Message::Cmd(Cmd { boot, epoch, .. }) | Message::Lease(Lease { boot, epoch, .. })) = message else {
             return false;
         };

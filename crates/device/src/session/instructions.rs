@@ -128,7 +128,7 @@ impl Session {
         self.refusal_for_content(task, action, is_delayed)
     }
 
-    /// Returns true if the controller takes a conveyor for a deck oven or the reverse, or assumes the wrong speed.
+    /// Returns true if the controller assumes the wrong oven type (conveyor or deck) or the wrong belt speed.
     fn assumes_other_belt(&self, task: &TaskStart) -> bool {
         task.act.known() == Some(Action::Bake)
             && task.params.travel_ms != self.facts.conveyor.map(|belt| belt.travel_ms)

@@ -69,7 +69,7 @@ pub struct AssignedOrder {
     /// Display number, guest name and reference. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ticket: crate::Ticket,
-    /// For an order for later: the requested time, in milliseconds since 1970. Since rules version 6.
+    /// Requested time if the order is for later, in milliseconds since 1970. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
 }

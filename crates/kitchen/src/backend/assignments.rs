@@ -153,7 +153,7 @@ impl Kitchen {
         }
         let ahead_max = AHEAD_PER_ROBOT * self.meta.status.prep.up as usize;
         let mut ahead: usize = self.announced_ahead();
-        // An order for later is queued at the last moment, so it does not wait for the others.
+        // An order for later is queued at the last moment, so announce it regardless of how many pizzas are ahead of it.
         while let Some(order) = self.next_to_announce().filter(|order| ahead < ahead_max || order.ready_wall.is_some())
         {
             ahead += order.pizzas.len();

@@ -1,14 +1,14 @@
 //! Tracks the pizzas on conveyor ovens. Since rules version 5.
 //!
-//! A conveyor's lanes only number its pizzas. All of them share one entry and one exit, where a robot takes whichever pizza is
-//! within reach. To keep pizzas from being mixed up, the kitchen uses the latest possible time for an arrival at the exit, and
-//! the earliest possible time for a fall. `schedule::conveyor` decides when the entry and the exit may be used.
+//! On a conveyor, lanes identify pizzas rather than positions. All lanes share one entry and one exit, where a robot takes whichever
+//! pizza is within reach. To avoid mixing up pizzas, the kitchen assumes that each reaches the exit as late as possible and falls off
+//! as early as possible. `schedule::conveyor` decides when the entry and the exit may be used.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Attempt, Conveyor, DeviceId, Job, Kitchen, Millis, Outcome, Pizza, Place, Question};
 
-/// The passage of one pizza, from the load instruction until it has left the belt. It continues if the pizza is discarded.
+/// One pizza's trip through a conveyor, from the load instruction until it leaves the belt. Discarding the pizza does not end the trip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ride {
     /// Earliest kitchen time at which the pizza can fall. Also gives the order of the pizzas on the belt.
@@ -47,11 +47,11 @@ impl Kitchen {
         }
     }
 
-    /// Updates a conveyor after the end of an attempt that touched it.
+    /// Updates a conveyor when an attempt that involved it ends.
     pub(crate) fn update_belt(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let Some(slot) = attempt.touches.last().filter(|slot| self.conveyor(&slot.device).is_some()) else { return };
         let is_done = matches!(outcome, Outcome::Succeeded(_));
-        // The last report of a robot whose attempt has vanished may be out of date.
+        // If the attempt has vanished, the robot's last report may be out of date.
         let is_held = !matches!(outcome, Outcome::Vanished(_)) && self.holds(attempt.lane(), attempt.id.task.pizza);
         match attempt.id.task.job {
             Job::Load if is_held && !is_done => self.set_ride(slot, None),

@@ -1,21 +1,21 @@
 //! Handles devices that send heartbeats, but ignore this cluster. They count as lost, and share one incident. Since rules version 5.
 //!
-//! The tasks in their reports must never be merged, because another cluster uses the same IDs for other pizzas.
+//! Tasks reported by uncontrolled devices must never be merged, because another cluster uses the same IDs for different pizzas.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{ClusterId, Device, DeviceId, Epoch, Kitchen, Life, Question, Reply, Report, Rules, Standing};
 
-/// Maximum number of devices that the incident's text names.
+/// Maximum number of devices listed in the incident text.
 const NAMED_MAX: usize = 12;
 
 /// Reason why a device can't be instructed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Uncontrolled {
-    /// It obeys another cluster, or a higher epoch.
+    /// The device obeys another cluster or a higher epoch.
     Foreign { cluster: Option<ClusterId>, incarnation: u32 },
-    /// It does not receive or does not trust this cluster's messages.
+    /// The device does not receive or does not trust this cluster's messages.
     Deaf,
 }
 
@@ -52,8 +52,8 @@ impl Device {
 }
 
 impl Kitchen {
-    /// Records whether a report shows that its device obeys. `cluster` is set if the report names another cluster. Returns true if the
-    /// device is uncontrolled, in which case only its emergency stop counts.
+    /// Records whether the reporting device obeys this cluster. `cluster` is set if the report names another cluster. Returns true if
+    /// the device is uncontrolled, in which case only the report's emergency stop is used.
     pub(super) fn record_control(&mut self, id: &DeviceId, report: &Report, cluster: Option<ClusterId>) -> bool {
         if self.rules() < Rules::CLUSTER_ID {
             return false;
@@ -111,7 +111,7 @@ impl Kitchen {
         self.update_control_incident();
     }
 
-    /// Leaves uncontrolled devices merely lost, so that the node in charge asks them again.
+    /// Resets uncontrolled devices to ordinary lost devices, so that the node in charge queries them again.
     pub(crate) fn forget_uncontrolled(&mut self) {
         for id in self.find_devices(|d| d.uncontrolled.is_some()) {
             self.devices.get_mut(&id).expect("it was just listed").uncontrolled = None;
@@ -131,7 +131,7 @@ impl Kitchen {
         })
     }
 
-    /// Returns the incarnation of each device that stays with another cluster.
+    /// Returns the incarnation of each device that continues to obey another cluster.
     pub(crate) fn foreign_incarnations(&self) -> impl Iterator<Item = u32> {
         self.devices.values().filter_map(|device| match self.find_lasting_cause(device)? {
             Uncontrolled::Foreign { incarnation, .. } => Some(incarnation),
@@ -139,7 +139,7 @@ impl Kitchen {
         })
     }
 
-    /// Raises, updates or closes the incident. If the causes differ, it shows one at a time.
+    /// Raises, updates or closes the incident for uncontrolled devices. If there are several causes, the incident shows one at a time.
     pub(crate) fn update_control_incident(&mut self) {
         let cause = self.devices.values().find_map(|d| self.find_lasting_cause(d));
         let question = cause.filter(|_| !self.meta.cluster.has_yielded).map(|cause| {

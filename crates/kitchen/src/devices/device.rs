@@ -169,7 +169,7 @@ pub struct LaneState {
     pub busy: BTreeSet<AttemptId>,
     /// ID of the incident blocking the lane until it is cleared by hand.
     pub blocked: Option<u64>,
-    /// On a conveyor: the progress of this lane's pizza. Since rules version 5.
+    /// Progress of this lane's pizza, if the device is a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ride: Option<Ride>,
 }
@@ -226,7 +226,7 @@ pub struct Device {
     /// Reason why the device counts as lost despite its heartbeats. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uncontrolled: Option<crate::Uncontrolled>,
-    /// On a conveyor: kitchen time from which the next pizza may be loaded. Since rules version 5.
+    /// Earliest kitchen time at which the next pizza may be loaded onto a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub entry_free_at: Millis,
     /// Reported levels of the hoppers. Since rules version 6.

@@ -60,13 +60,13 @@ impl Kitchen {
     ) -> Result<bool, Refusal> {
         match directive {
             Directive::Hold | Directive::Maintain => self.add_hold(target, caller),
-            // A retired device has no hold when it returns.
+            // Retiring a device ends its holds, so that it has none if it is adopted again.
             Directive::Resume | Directive::Retire => Ok(self.end_holds(target, caller)? == Reply::Done),
             Directive::Adopt | Directive::Drain | Directive::Release | Directive::HeatOff => Ok(false),
         }
     }
 
-    /// Keeps a device on hold if it declares a new zone while a person holds its current one.
+    /// Keeps a device on hold if it declares a new zone while a person has its current zone on hold.
     pub(super) fn keep_zone_hold(&mut self, id: &DeviceId, new_zone: &str) {
         let Some(device) = self.devices.get(id).filter(|device| device.facts.zone != new_zone) else { return };
         let zone = HoldTarget::Zone(device.facts.zone.clone());
@@ -118,7 +118,7 @@ fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Refu
             "only a pending device can be adopted; use resume"
         }
         Directive::Retire | Directive::Maintain if !idle && !gone => "it is busy: drain it first",
-        // A draining device may move again.
+        // Draining would allow a device that is in maintenance to move again.
         Directive::Drain if device.standing == Standing::Maintenance && rules >= Rules::OWNED_HOLDS => {
             "draining would end its maintenance: resume it first"
         }

@@ -46,7 +46,7 @@ impl Kitchen {
                 let standing = if adopted { Standing::Adopted } else { Standing::Pending };
                 let standing = if stays_retired { Standing::Retired } else { standing };
                 let mut device = Device::new(id.clone(), facts.clone(), standing);
-                // The machine may still be on hold. In that case, its adoption sends the resume.
+                // The machine may still be on hold. If so, a resume is sent when it is adopted.
                 device.held = stays_retired && self.devices.get(id).is_some_and(|d| d.held);
                 // Robots may still be reaching into the retired device's lanes, so keep those lanes busy.
                 for (lane, state) in self.devices.get(id).map(|d| d.lanes.clone()).unwrap_or_default() {

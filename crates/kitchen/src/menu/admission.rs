@@ -40,7 +40,7 @@ impl Kitchen {
         Ok(())
     }
 
-    /// Returns the reason why an item is sold out. Of several marks, the one that ends last is returned.
+    /// Returns the reason why an item is sold out. If several marks apply, returns the one that expires last.
     pub fn find_lack(&self, recipe: &Recipe, item: &Item, reserved: &Amounts, due_in_ms: Millis) -> Option<Lack> {
         let uses = recipe.sum_ingredients(item);
         let options = item.options.iter().filter(|choice| choice.is_added()).map(|choice| &choice.id).chain(&item.size);

@@ -89,7 +89,7 @@ impl Kitchen {
         self.recipes.get(&pizza.recipe).map(|r| (r.sum_ingredients(&item), r.list_allergens(&item))).unwrap_or_default()
     }
 
-    /// Refuses a new version of a recipe that lacks an option of an open order, because its allergens would be unknown.
+    /// Refuses a recipe update that removes an option used by an open order, because the option's allergens would then be unknown.
     pub(crate) fn check_ordered_options(&self, recipe: &Recipe) -> Result<(), Refusal> {
         let mut pizzas = self.pizzas.values().filter(|pizza| pizza.recipe == recipe.id);
         match pizzas.find_map(|pizza| Some((&pizza.order, recipe.find_unknown_option(pizza.custom.as_ref()?)?))) {

@@ -36,7 +36,7 @@ impl Demand {
         sum
     }
 
-    /// Returns the pizzas by their promised times.
+    /// Returns the pizzas, sorted by promised time.
     pub(super) fn list(&self) -> impl DoubleEndedIterator<Item = (Millis, PizzaId, &Amounts)> {
         self.by_due_time.iter().map(|((at, id), uses)| (*at, *id, uses))
     }

@@ -1,17 +1,17 @@
-//! Sold-out marks that people have set. They end by the entries' wall-clock time, because kitchen time stands still while all
-//! replicas are switched off.
+//! Manually set sold-out marks. Expiry is based on the wall-clock time in log entries, because kitchen time stops while all replicas
+//! are switched off.
 
 use serde::{Deserialize, Serialize};
 
 use super::Article;
 use crate::{Event, Kitchen, Millis, Refusal};
 
-/// Maximum duration of a mark that has an end: one year.
+/// Maximum duration of a temporary mark (one year).
 const MARK_MS_MAX: Millis = 366 * 86_400_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mark {
-    /// End, in milliseconds since 1970. None if the mark stays until a person removes it.
+    /// Expiry time in milliseconds since 1970. None if the mark must be removed manually.
     pub until_wall: Option<u64>,
 }
 
@@ -37,7 +37,7 @@ impl Kitchen {
         Ok(is_changed)
     }
 
-    /// Removes the marks that have ended, and sets a timer for the next one.
+    /// Removes expired marks, and sets a timer for the next expiry.
     pub(crate) fn expire_marks(&mut self) {
         let wall = self.meta.wall;
         let ended: Vec<_> = self.marks().filter(|(_, mark)| !mark.holds_at(wall)).map(|(a, _)| a.clone()).collect();

@@ -1,4 +1,4 @@
-//! The menu beyond baking times: options, allergens, sold-out marks and ingredients.
+//! Manages the menu's options, allergens, sold-out marks and ingredients.
 //!
 //! An order is accepted only if its ingredients can be reserved (`admission`), and a pizza is started only if its robot has them
 //! (`supply`). A shortage therefore stops new orders first. It can delay or return an accepted order, but never fails one.

@@ -16,9 +16,9 @@ pub struct Outlook {
     pub hoppers: BTreeMap<DeviceId, u64>,
     pub reserved: u64,
     pub low: u64,
-    /// Time until less than one portion is left. None if the accepted orders leave more, or if the line stands still.
+    /// Time until less than one portion is left. None if the accepted orders will not use that much, or if the line is stopped.
     pub runs_out_in_ms: Option<Millis>,
-    /// The same for the sum of the hoppers.
+    /// Like `runs_out_in_ms`, but for the total amount in the hoppers.
     pub hoppers_empty_in_ms: Option<Millis>,
 }
 

@@ -12,7 +12,7 @@ use crate::ids::IngredientId;
 use crate::schedule::LOOK_AHEAD;
 use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, Recipe};
 
-/// Default warning level, in portions. A robot works for about five minutes with this amount.
+/// Default warning level, in portions. This amount lasts a robot about five minutes.
 const LOW_PORTIONS: u64 = 5;
 
 /// A request to refill an ingredient.
@@ -121,7 +121,7 @@ impl Kitchen {
         due
     }
 
-    /// A warning ends only half a portion above its limit, so that a noisy sensor does not repeat it.
+    /// A warning clears only once the level is half a portion above the threshold, so that sensor noise does not raise it repeatedly.
     fn judge_level(
         &self,
         id: &IngredientId,
@@ -137,7 +137,8 @@ impl Kitchen {
         })
     }
 
-    /// Returns each ingredient that accepted orders lack, with the time from which such orders go back to the backend.
+    /// Returns each ingredient that is short for accepted orders, and the time at which the kitchen starts returning those orders to
+    /// the backend.
     pub(super) fn list_shortages(&self) -> impl Iterator<Item = (&IngredientId, Millis)> {
         let shortages = self.refills.iter().filter(|(refill, _)| refill.urgency == Urgency::Short);
         shortages.map(|(refill, warning)| (&refill.ingredient, warning.since + self.settings().return_after_ms))

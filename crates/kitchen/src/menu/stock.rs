@@ -18,7 +18,7 @@ const DELIVERIES_MAX: usize = 32;
 pub(crate) struct Stock {
     /// Amount in the whole kitchen, including the hoppers.
     pub level: u64,
-    /// A person is warned if less than this is unreserved.
+    /// A warning is raised when the unreserved amount falls below this level.
     pub low: Option<u64>,
     deliveries: VecDeque<(DeliveryId, u64)>,
 }
@@ -62,7 +62,7 @@ impl Kitchen {
         Ok(true)
     }
 
-    /// Reduces the count by a pizza whose preparation is ending, successfully or not.
+    /// Deducts a pizza's ingredients from the stock when its preparation ends, whether or not it succeeded.
     pub(crate) fn consume_ingredients(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id).filter(|pizza| pizza.state == PizzaState::Prepping) else { return };
         for (ingredient, amount) in &pizza.uses {
@@ -72,7 +72,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns the devices whose hoppers count.
+    /// Returns the devices whose hoppers are included in ingredient levels.
     pub(super) fn list_prep_devices(&self) -> impl Iterator<Item = &Device> {
         self.devices
             .values()
@@ -83,7 +83,8 @@ impl Kitchen {
         self.list_prep_devices().filter_map(move |device| Some((device, AMOUNT_MAX.min(*device.hoppers.get(id)?))))
     }
 
-    /// Returns the amount in the kitchen, or None if it is unknown. The hoppers correct a count that is too low.
+    /// Returns the amount in the kitchen, or None if it is unknown. If the hoppers hold more than the counted stock, their total is
+    /// used.
     pub(crate) fn find_level(&self, id: &IngredientId) -> Option<u64> {
         self.find_usable_level(id, 0)
     }
@@ -91,7 +92,8 @@ impl Kitchen {
     /// Returns the level without the hoppers that hold less than `portion`, because a pizza is prepared by a single robot.
     pub(super) fn find_usable_level(&self, id: &IngredientId, portion: u64) -> Option<u64> {
         let count = |(_, level): (&Device, u64)| if level < portion { 0 } else { level };
-        // A robot that is out of service can't use its hopper. If all are, the kitchen has an outage, not a shortage.
+        // Ignore the hoppers of robots that are out of service. If all robots are out of service, count their hoppers anyway, so that
+        // an outage is not mistaken for a shortage.
         let serves = |device: &Device| device.standing == Standing::Adopted && device.life != Life::Lost;
         let usable = self.list_hoppers(id).filter(|(device, _)| serves(device)).map(count).reduce(u64::saturating_add);
         let in_hoppers = usable.or_else(|| self.list_hoppers(id).map(count).reduce(u64::saturating_add));

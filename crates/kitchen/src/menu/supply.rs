@@ -4,7 +4,7 @@ use super::demand::amount_of;
 use crate::{DeviceId, Kitchen, Pizza, PizzaId, Place};
 
 impl Kitchen {
-    /// Returns false if the available robots all lack an ingredient. Such a pizza must not hold up the queue.
+    /// Returns false if every available robot lacks an ingredient for the pizza. Such a pizza must not hold up the queue.
     pub(crate) fn has_ingredients(&self, id: PizzaId) -> bool {
         let Some(pizza) = self.pizzas.get(&id).filter(|pizza| !pizza.uses.is_empty()) else { return true };
         let mut robots = self.list_prep_devices().filter(|device| device.is_up()).peekable();

@@ -1,4 +1,4 @@
-//! Changes to an accepted order: other items, one pizza less, or a hand-out that is undone. Since rules version 6.
+//! Changes an accepted order by replacing its items, cancelling one pizza or undoing a hand-out. Since rules version 6.
 //!
 //! An item keeps its number for the life of the order, and numbers are never reused. A pizza ID therefore always means the same dish.
 
@@ -16,9 +16,9 @@ use crate::{
     Recipe, Refusal, Reply, Row, Spoiled,
 };
 
-/// How long a hand-out can be undone.
+/// Time limit for undoing a hand-out.
 pub const UNDO_MS: Millis = 10 * 60_000;
-/// Once this many items have been removed from an order, it takes no new ones. Removed items stay in the order's row.
+/// Once this many items have been removed from an order, no more can be added. Removed items stay in the order's row.
 const REMOVED_MAX: usize = 200;
 const STALE: &str = "its items differ from previous_items, so read the order again";
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::ticket::{Content, EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS, are_same_items};
 use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Rules};
 
-/// A cancellation whose order has not arrived. Its key is the shop's name, or None for staff, and the order's ID.
+/// A cancellation that arrived before its order. It is keyed by shop name (None for staff) and order ID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct EarlyCancellation {
     at: Millis,
@@ -29,7 +29,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns the time since a moment, given on both clocks. The wall clock is used only across an outage of unknown length.
+    /// Returns the time elapsed since kitchen time `at`. The matching wall-clock time `wall` is used only if there has since been an
+    /// outage of unknown length.
     pub(super) fn measure_age(&self, at: Millis, wall: u64) -> Millis {
         let by_wall = if self.precedes_outage(at) { self.meta.wall.saturating_sub(wall) } else { 0 };
         self.meta.now.saturating_sub(at).max(by_wall)
@@ -58,7 +59,7 @@ impl Kitchen {
         Ok(Reply::Unchanged)
     }
 
-    /// Removes the expired cancellations, and the oldest one of a shop that has too many.
+    /// Removes expired cancellations. If the shop has too many, also removes its oldest one.
     fn forget_early_cancellations(&mut self, shop: &Option<String>) {
         let own = || self.early_cancellations.iter().filter(|((owner, _), _)| owner == shop);
         let surplus = own().min_by_key(|(_, early)| early.at).filter(|_| own().count() > EARLY_CANCELLATIONS_MAX);

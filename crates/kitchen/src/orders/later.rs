@@ -1,7 +1,7 @@
 //! Orders for later. Their pizzas stay out of the queue until the forecast says that it is time to start. Since rules version 6.
 //!
-//! The requested time is converted to kitchen time when the order is accepted, so a wall clock that jumps afterwards starts nothing.
-//! The exception is an outage of all nodes: kitchen time stands still, and only the wall clock can tell how much time has passed.
+//! The requested time is converted to kitchen time when the order is accepted, so a later jump in the wall clock can't start the order.
+//! The exception is an outage of all nodes. Kitchen time stops then, so the elapsed time must come from the wall clock.
 
 use brigade_types::booking::{self, Booking};
 
@@ -9,7 +9,7 @@ use crate::item::list_recipes;
 use crate::limit::{Line, Mix, steady_rate};
 use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal};
 
-/// Range of the interval between reviews. Each review needs a log entry.
+/// Bounds on the interval between reviews. Each review needs a log entry.
 const REVIEW_MS_MIN: Millis = 100;
 const REVIEW_MS_MAX: Millis = 60_000;
 /// Number of orders that a review considers, earliest first. Each one may need a forecast.
@@ -23,12 +23,12 @@ const MARGIN_MS_MAX: Millis = 30_000;
 const SHARED_MS_MAX: Millis = 90_000;
 
 impl Kitchen {
-    /// Returns the orders that are waiting for their time.
+    /// Returns the orders for later that have not been queued yet.
     pub fn scheduled_orders(&self) -> impl Iterator<Item = &Order> {
         self.orders.values().filter(|order| order.is_scheduled)
     }
 
-    /// Returns the open orders that are not waiting for their time.
+    /// Returns the open orders, excluding those still scheduled for later.
     pub fn active_orders(&self) -> impl Iterator<Item = &Order> {
         self.orders.values().filter(|order| !order.is_scheduled)
     }
@@ -39,9 +39,9 @@ impl Kitchen {
         new.promise_ms.or(until_ready).unwrap_or(self.settings().promise_ms)
     }
 
-    /// Checks that an order for later can be ready at its time.
+    /// Checks that an order for later can be ready at the requested time.
     pub(super) fn admit_for_later(&self, new: &NewOrder, ready_wall: u64) -> Result<(), Refusal> {
-        // The backend has checked the capacity and given its promise, so its order is made even if it is late.
+        // The backend has already checked capacity and promised a time, so accept the order even if it will be late.
         if let Some(due_in_ms) = new.promise_ms {
             booking::check_time(due_in_ms, 0).map_err(|what| Refusal::Invalid { what })?;
             let open: u32 = self.scheduled_orders().map(|order| order.items.len() as u32).sum();
@@ -59,7 +59,7 @@ impl Kitchen {
     /// Checks that the other orders for later leave room for these items at the kitchen time `due_at`.
     pub fn check_room(&self, items: &[Item], due_at: Millis, replaced: Option<&OrderId>) -> Result<(), Refusal> {
         let others: Vec<Booking> = self.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
-        // Devices that are switched off now are expected to be back by then.
+        // Assume that devices that are switched off now will be running again by the time the order is due.
         let status = self.status();
         let installed = Line { before: status.prep.of, slots: status.bake.of, after: status.finish.of };
         let new = Booking { due_at, pizzas: items.len() as u32 };
@@ -67,14 +67,14 @@ impl Kitchen {
         if has_room { Ok(()) } else { Err(Refusal::FullyBooked) }
     }
 
-    /// Returns the line's rate for the scheduled pizzas plus `more`. While a stage has no devices, nothing is known to limit it.
+    /// Returns the line's rate for the scheduled pizzas plus `more`. If a stage has no devices, the rate has no known limit.
     fn compute_booking_rate(&self, more: &[Item], line: Line) -> u64 {
         let items = self.scheduled_orders().flat_map(|order| &order.items).chain(more);
         let mix: Mix = items.filter_map(|item| self.recipes.get(&item.recipe)).collect();
         steady_rate(&mix, line).map_or(u64::MAX, |rate| rate.milli_per_hour)
     }
 
-    /// Queues the orders whose time has come, and sets the time of the next review.
+    /// Queues the orders that are due to start, and schedules the next review.
     pub(crate) fn review_scheduled_orders(&mut self) {
         self.catch_up_with_wall_clock();
         let mut wait_ms = REVIEW_MS_MAX;
@@ -105,7 +105,7 @@ impl Kitchen {
     fn compute_wait_ms(&self, order: &Order, end_at: Millis) -> Millis {
         let (recipes, left_ms) = (list_recipes(&order.items), end_at.saturating_sub(self.meta.now));
         let work_ms = recipes.iter().filter_map(|id| self.recipes.get(id)).map(Recipe::work_ms).max().unwrap_or(0);
-        // A forecast is expensive, so a generous estimate is used while the order is far away.
+        // Forecasts are expensive, so use a conservative estimate until the order is nearly due.
         let lead_ms = match self.ready_by_rate(&recipes).map(|ms| 4 * ms).filter(|ms| 2 * ms < left_ms) {
             Some(generous_ms) => generous_ms,
             None => self
@@ -124,8 +124,8 @@ impl Kitchen {
         self.event(Event::OrderReleased { order: id.clone() });
     }
 
-    /// Moves orders forward that were placed before an outage of unknown length. Every review repeats this, because the wall clock of
-    /// a machine that has just booted may be behind for a while.
+    /// Brings forward orders that were placed before an outage of unknown length. This runs on every review, because a machine's wall
+    /// clock may lag for a while after booting.
     fn catch_up_with_wall_clock(&mut self) {
         let find_earlier_time = |order: &Order| {
             let due_at = self.meta.now + order.ready_wall?.saturating_sub(self.meta.wall);
@@ -147,7 +147,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if a kitchen that can't cook should hand this order back. A night with the robots off must not empty the book.
+    /// Returns true if a kitchen that can't cook should hand this order back. Switching the robots off overnight must not cause all
+    /// scheduled orders to be returned.
     pub(super) fn should_return(&self, order: &Order) -> bool {
         let is_far = order.is_scheduled && order.promised_at > self.meta.now + self.settings().promise_ms;
         order.is_returnable() && !is_far

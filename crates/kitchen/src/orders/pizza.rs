@@ -304,7 +304,7 @@ pub struct Pizza {
     pub custody: Custody,
     /// Promised completion time, in kitchen time.
     pub promised_at: Millis,
-    /// True until its order, which is for later, enters the queue. Since rules version 6.
+    /// True while the pizza's order is scheduled for later and not yet queued. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_scheduled: bool,
     /// Priority, inherited from the order.

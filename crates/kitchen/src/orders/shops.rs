@@ -1,4 +1,4 @@
-//! Keeps shops apart: a token with the role `shop` can see and change only the orders that were placed under its name.
+//! Isolates shops from each other. A token with the role `shop` can see and change only the orders placed under its name.
 
 use crate::{Archive, AuditContext, Command, Entry, Kitchen, Order, Refusal, Role, Rules, Source};
 

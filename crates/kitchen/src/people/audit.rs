@@ -32,7 +32,7 @@ pub struct AuditContext {
     /// Description of the change, if it is not evident from the command.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub change: String,
-    /// Owners whose holds the caller asks to end. Must be empty before rules version 4.
+    /// Names of the people whose holds the caller wants to override. Must be empty before rules version 4.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overrides: Vec<String>,
 }

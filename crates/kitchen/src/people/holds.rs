@@ -22,7 +22,7 @@ pub struct Hold {
     pub since_wall: u64,
 }
 
-/// The object of a hold.
+/// The device or zone that a hold applies to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum HoldTarget {
@@ -63,7 +63,7 @@ impl Kitchen {
         Ok(true)
     }
 
-    /// Ends only the caller's hold if other people also have one, and the caller overrides none. Returns true in that case.
+    /// If other people also have holds and the caller is not overriding any, ends only the caller's hold and returns true.
     pub(crate) fn leave_shared_hold(&mut self, target: &HoldTarget, caller: &AuditContext) -> bool {
         let (own, others): (Vec<Hold>, Vec<Hold>) =
             self.holds_on(target).iter().cloned().partition(|hold| hold.owner == caller.actor);
@@ -85,7 +85,7 @@ impl Kitchen {
         Ok(self.holds.remove(target).map_or(Reply::Unchanged, |_| Reply::Done))
     }
 
-    /// Gives the owners of one target's holds a hold on another target as well.
+    /// Copies the holds on `from` to `to`, keeping their owners.
     pub(crate) fn copy_holds(&mut self, from: &HoldTarget, to: HoldTarget) {
         let present = self.holds_on(&to);
         let new = self.holds_on(from).iter().filter(|hold| present.iter().all(|other| other.owner != hold.owner));

@@ -35,7 +35,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Lets a zone work again, unless a person holds it.
+    /// Resumes a zone, unless a person has it on hold.
     pub(super) fn release_unowned_zone(&mut self, zone: &str) {
         if self.holds_on(&HoldTarget::Zone(zone.to_owned())).is_empty() {
             self.meta.held_zones.remove(zone);

@@ -1,6 +1,6 @@
 //! Decides when a robot may use the entry or the exit of a conveyor oven. Other ovens pass all of these checks.
 //!
-//! Apart from that, the scheduler treats a conveyor like any oven, with the times from `adapt_recipe`.
+//! Except at its entry and exit, a conveyor is scheduled like any other oven, using the times from `adapt_recipe`.
 
 use std::borrow::Cow;
 
@@ -14,11 +14,11 @@ pub(super) enum EntryWait {
     Stray,
     /// Another pizza is being loaded.
     Loading,
-    /// The previous pizza is too close for this many more milliseconds.
+    /// The previous pizza is still too close to the entry. The value is the remaining wait in milliseconds.
     Spacing(Millis),
 }
 
-/// Returns the recipe with the baking time and the window that it has on this belt, if there is one.
+/// Returns the recipe with its baking time and window adjusted for `belt`, if given.
 pub(super) fn adapt_recipe(recipe: &Recipe, belt: Option<Conveyor>) -> Cow<'_, Recipe> {
     let Some(belt) = belt else { return Cow::Borrowed(recipe) };
     // The bake may be reported as started at the end of the load, although the pizza was already moving.
@@ -52,7 +52,7 @@ impl Kitchen {
         oven.facts.conveyor.is_some() && oven.lanes.values().any(|lane| lane.blocked.is_some() || is_stray(lane))
     }
 
-    /// Returns true if a robot that reaches the exit in `reach_ms` would find this slot's baked pizza there, and no other robot.
+    /// Returns true if, in `reach_ms`, this slot's baked pizza will be at the exit and no other robot will be there.
     pub(crate) fn is_reachable(&self, slot: &Place, reach_ms: Millis) -> bool {
         let Some(oven) = self.devices.get(&slot.device).filter(|d| d.facts.conveyor.is_some()) else { return true };
         let Some(own) = self.lane(slot).filter(|lane| self.stays_on_belt(lane, reach_ms)) else { return false };

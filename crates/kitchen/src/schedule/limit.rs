@@ -29,12 +29,13 @@ pub struct Belt {
 }
 
 impl Belt {
-    /// Returns its share of `Line::slots`.
+    /// Returns the number of slots that this belt contributes to `Line::slots`.
     fn count_slots(&self) -> u32 {
         self.conveyor.count_places().min(self.lanes)
     }
 
-    /// Returns thousandths of a pizza per hour. Each pizza needs a lane, and occupies the entry for one transfer and the spacing.
+    /// Returns the rate in thousandths of a pizza per hour. Each pizza needs a lane, and blocks the entry for the transfer time plus
+    /// the spacing.
     fn compute_rate(&self, mix: &Mix) -> u64 {
         let entry_ms = mix.pizzas * self.conveyor.spacing_ms + mix.transfer_ms;
         let lane_ms = (mix.pizzas * self.conveyor.travel_ms + 2 * mix.transfer_ms) / u64::from(self.lanes.max(1));

@@ -107,7 +107,7 @@ impl Kitchen {
         Slot { bake, pace: Pacing::Mean, free_at, belt, lanes: 1 }
     }
 
-    /// Combines the slots of a conveyor into one for its entry. Returns None while the belt must be cleared.
+    /// Combines a conveyor's slots into a single slot that represents its entry. Returns None while the belt needs clearing.
     fn plan_entry(&self, oven: &Device, slots: &[Slot<'_>]) -> Option<Slot<'_>> {
         let belt = oven.facts.conveyor.filter(|_| !self.carries_stray(oven))?;
         let loaded_at = |pizza: &Pizza| {

@@ -16,7 +16,7 @@ impl Kitchen {
         self.rules() >= Rules::OWNED_HOLDS && (self.is_held(&place.device) || in_maintenance())
     }
 
-    /// Cancels transfers that have not started and would reach into such a place.
+    /// Cancels transfers that have not started and would reach into an off-limits place.
     pub(super) fn cancel_off_limits_transfers(&mut self) {
         let reaches_in = |a: &&Attempt| a.touches.iter().any(|p| p.device != a.device && self.is_off_limits(p));
         let waiting = self.attempts.values().filter(|attempt| attempt.started_at.is_none());

@@ -113,7 +113,7 @@ impl Kitchen {
     /// Returns true if at least one oven is allowed to bake this pizza. The pizza is not started without one.
     pub(super) fn has_oven_for(&self, id: PizzaId) -> bool {
         let recipe = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe));
-        // Conveyors can't replace other ovens. A pizza whose ovens are all unavailable must not hold up the queue.
+        // Conveyors are not interchangeable with other ovens. A pizza must not hold up the queue if no suitable oven is available.
         let is_usable = |d: &Device| (d.is_up() && !self.carries_stray(d)) || !self.has_conveyor();
         let mut ovens = self.devices.values().filter(|d| d.facts.can(Action::Bake) && is_usable(d));
         !self.errs_on_the_safe_side() || recipe.is_some_and(|recipe| ovens.any(|oven| self.may_bake(oven, recipe)))

@@ -1,8 +1,8 @@
 //! Instructs an idle robot to unload a pizza shortly before its bake ends. The robot then starts on its own timer, even if the
 //! kitchen loses its majority or its brokers in the meantime. Since rules version 4.
 //!
-//! The pizza stays BAKING until its bake ends. The instruction is sent as late as possible, because it ties the pizza to one
-//! robot. Sending it earlier would not help: a robot starts nothing later than `orphan_ms` after its last lease.
+//! The pizza stays BAKING until its bake ends. The instruction is sent as late as possible, because it ties the pizza to one robot.
+//! Sending it earlier would not help, because a robot only starts tasks within `orphan_ms` of its last lease.
 
 use crate::attempt::{Attempt, AttemptState};
 use crate::ids::{Millis, PizzaId};
@@ -12,7 +12,7 @@ use crate::recipe::Recipe;
 use crate::report::Job;
 use crate::{Action, Device, DeviceKind, Kitchen, Rules};
 
-/// An oven is punctual if its bakes differ from the recipe by at most this many thousandths.
+/// Maximum deviation from the recipe's baking time, in thousandths, for an oven to count as punctual.
 const PUNCTUAL_PERMILLE: u32 = 20;
 
 impl Kitchen {
@@ -58,8 +58,8 @@ impl Kitchen {
         })
     }
 
-    /// Returns true if the start of a running bake is known, and its oven has been punctual so far. A new oven is judged by
-    /// the others.
+    /// Returns true if a running bake has a known start time, and its oven has been punctual so far. For a new oven, the other ovens'
+    /// timings are used.
     fn ends_on_time(&self, bake: &Attempt) -> bool {
         let is_start_known = bake.times.is_some_and(|times| times.began_at.is_some() && !times.is_estimated);
         let pace = self.learned(&bake.device, Action::Bake).map(|learned| learned.overall);
@@ -100,6 +100,6 @@ struct TimedUnload {
     transfer_ms: Millis,
     /// Time until the bake ends.
     delay_ms: Millis,
-    /// How long the robot may start a task without hearing from a controller.
+    /// How long after last hearing from a controller the robot may still start a task.
     delay_ms_max: Millis,
 }

@@ -12,7 +12,7 @@ use crate::{Archive, Kitchen, Order, OrderId, Rules};
 
 /// Maximum number of deletions per log entry, counted separately for orders and records.
 const DELETED_MAX: usize = 4;
-/// Prefix of the archive keys that list the orders for later by the log index at which they were closed.
+/// Key prefix for the archive's list of orders for later, sorted by the log index at which each was closed.
 const POSTPONED: &[u8] = b"l/";
 
 impl Kitchen {
@@ -28,7 +28,8 @@ impl Kitchen {
         }
     }
 
-    /// An order for later has an old number by the time it is closed. It is therefore kept as long as an order that is placed now.
+    /// Retains an order for later as if it had been placed now. Its number is already old when it closes, so it would otherwise be
+    /// deleted too soon.
     pub(crate) fn postpone_deletion(&mut self, order: &Order) {
         if order.ready_wall.is_some() {
             let key = [POSTPONED, &self.meta.index.to_be_bytes(), &order.number.to_be_bytes()].concat();
@@ -70,7 +71,7 @@ impl Kitchen {
             self.meta.orders_let_go_upto = number;
             return;
         }
-        // Orders for later that were closed before this one was placed go first.
+        // First delete any orders for later that were closed before this order was placed.
         let own_turn = [POSTPONED, &number.to_be_bytes()].concat();
         if archive.next(POSTPONED).is_some_and(|(key, _)| key < own_turn) {
             return;

@@ -101,7 +101,7 @@ impl Kitchen {
         }
         let is_inside = matches!(pizza.state, PizzaState::Baking | PizzaState::Baked | PizzaState::Unloading)
             && pizza.left_oven_at.is_none();
-        // For a pizza on a belt, `clear_lanes` makes the request once the bake has ended.
+        // For a pizza on a belt, `clear_lanes` requests the removal once the bake has ended.
         let is_inside = is_inside && (pizza.state != PizzaState::Baking || self.ride_of(pizza).is_none());
         if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && self.holds(slot, pizza.id)) {
             self.request_removal(pizza.id, slot);

@@ -67,7 +67,7 @@ pub struct Task {
 pub enum After {
     /// For an oven: an object has been put into this slot.
     Loaded(Lane),
-    /// For a robot: this many milliseconds have passed since the instruction was created.
+    /// Delay in milliseconds, measured from when the instruction was created. Used for robots.
     Ms(Millis),
 }
 
@@ -85,7 +85,7 @@ pub struct Params {
     /// Bake: how long the pizza may stay in the oven afterwards.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
-    /// Bake on a conveyor: the travel time of the belt. Since rules version 5.
+    /// Travel time of the belt, for a bake on a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub travel_ms: Option<Millis>,
     /// Load, unload, discard: the oven and its slot. An unload can also name a shelf.
@@ -100,7 +100,7 @@ pub struct Params {
     /// Inspect: the step to judge (prep, bake, finish).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<String>,
-    /// Prep, bake, finish, inspect: options, notes and the parameters of the recipe. Since rules version 6.
+    /// Options, notes and recipe parameters for prep, bake, finish and inspect tasks. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub details: Option<Box<crate::menu::Details>>,
 }

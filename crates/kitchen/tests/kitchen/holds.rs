@@ -1,4 +1,5 @@
-//! Tests that holds outlast emergency stops, reboots and restores. tests/http/holds.rs tests the requests of other people.
+//! Tests that holds survive emergency stops, reboots and restores. Requests from people other than the owner are tested in
+//! tests/http/holds.rs.
 
 use brigade_kitchen::holds::HOLDS_MAX;
 use brigade_kitchen::{Command, Directive, HoldTarget, PizzaState, Refusal, Reply, Rules};

@@ -54,7 +54,8 @@ impl Acceptor {
         let builder = builder.with_protocol_versions(&[&rustls::version::TLS13]).expect("ring supports TLS 1.3");
         let mut config = builder.with_client_cert_verifier(verifier).with_cert_resolver(identity);
         config.alpn_protocols = checks.list_protocols();
-        // A resumed session keeps its certificates. It would lock out a replica that has replaced a revoked one.
+        // Disable session resumption. A resumed session reuses the old certificates, which would lock out a replica that has replaced
+        // its revoked certificate.
         config.send_tls13_tickets = 0;
         Ok(Self { tls: TlsAcceptor::from(Arc::new(config)), checks: Some(checks) })
     }
@@ -64,7 +65,7 @@ impl Acceptor {
         Self { tls: TlsAcceptor::from(Arc::new(config)), checks: None }
     }
 
-    /// Performs the TLS handshake and, between replicas, the further checks.
+    /// Performs the TLS handshake, followed by the peer checks if the connection is between replicas.
     pub async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
         let stream = self.tls.accept(stream).await?;
         match &self.checks {

@@ -1,7 +1,7 @@
 //! The cluster secret: a second credential for replicas, so that a stolen certificate gives no access to the log.
 //!
-//! The secret is never sent. Directly after the TLS handshake, each side sends an HMAC-SHA256 of its role and of the connection's channel
-//! binding (RFC 9266). A proof is therefore useless on any other connection, and can't be sent back to its author.
+//! The secret is never sent. Immediately after the TLS handshake, each side sends a proof: an HMAC-SHA256 over its role and the channel
+//! binding (RFC 9266). A proof therefore can't be replayed on another connection or reflected back to its sender.
 
 use std::path::Path;
 use std::{fmt, io};
@@ -14,7 +14,7 @@ use tokio_rustls::TlsStream;
 
 use super::{Error, read};
 
-/// Minimum length of the secret. The thief of a certificate receives proofs, and can test guesses against them offline.
+/// Minimum length of the secret. An attacker with a stolen certificate can obtain proofs and test guesses against them offline.
 const SECRET_BYTES_MIN: usize = 32;
 
 const BINDING_LABEL: &[u8] = b"EXPORTER-Channel-Binding";

@@ -90,7 +90,7 @@ impl Dialer {
         Self { checks: Some(checks), ..self }
     }
 
-    /// Performs the TLS handshake and, between replicas, the further checks. A plain dialer does neither.
+    /// Performs the TLS handshake, followed by the peer checks if the connection is between replicas. A plain dialer does neither.
     #[cfg(feature = "server")]
     pub async fn secure_stream(&self, stream: tokio::net::TcpStream, host: &str) -> std::io::Result<Stream> {
         if self.scheme == "http" {

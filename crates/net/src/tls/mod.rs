@@ -84,7 +84,7 @@ pub enum Error {
         /// Description of the error.
         why: String,
     },
-    /// The cluster secret could be guessed.
+    /// The cluster secret is too easy to guess.
     #[error("{} is too short: use at least 32 characters, such as the output of `openssl rand -hex 32`", path.display())]
     WeakSecret { path: PathBuf },
     /// A certificate can't be created.

@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// A connection that is closed if the certificate of its peer is revoked.
 pub struct Stream {
-    /// None after the revocation.
+    /// None once the peer's certificate has been revoked.
     transport: Option<Pin<Box<dyn Transport>>>,
     revoked: Pin<Box<dyn Future<Output = ()> + Send>>,
 }

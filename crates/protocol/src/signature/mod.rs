@@ -10,7 +10,7 @@ pub use keys::{InvalidKey, PublicKey, SigningKey};
 use super::{Cmd, Payload};
 use keys::{decode_hex, encode_hex};
 
-/// Start of the member, including the version of the format.
+/// Start of the `sig` JSON member, including the format version.
 const START: &str = ",\"sig\":\"1.";
 const END: &str = "\"}";
 const COUNTER_DIGITS: usize = 16;
@@ -39,7 +39,7 @@ pub fn sign(key: &SigningKey, topic: &str, payload: &[u8], counter: u64) -> Vec<
 
 /// Checks that one of `keys` has signed this payload for this topic, and returns its counter. The caller must detect replays.
 pub fn verify(keys: &[PublicKey], topic: &str, payload: &[u8]) -> Result<u64, Rejection> {
-    // All messages from controllers have the same limit.
+    // All messages from controllers have the same size limit.
     if payload.len() > Cmd::BYTES_MAX {
         return Err(Rejection::TooLarge);
     }

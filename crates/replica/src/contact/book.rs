@@ -12,7 +12,7 @@ pub(super) struct AddressBook {
     pub routes: BTreeMap<NodeId, Peer>,
     /// Addresses from `ctl cluster address`.
     pub hints: BTreeMap<NodeId, Peer>,
-    /// The latest greeting that each member sent unasked.
+    /// The latest greeting received as a request from each member.
     pub requests: BTreeMap<NodeId, Greeting>,
     /// The latest response from each member.
     responses: BTreeMap<NodeId, Greeting>,
@@ -20,8 +20,8 @@ pub(super) struct AddressBook {
 }
 
 impl AddressBook {
-    /// Lists a member's possible addresses, best first: those in its own configuration, then those in the membership. All others matter
-    /// only if both fail, so an outdated file on another machine can't move a working member.
+    /// Lists a member's possible addresses in order of preference: first from its own configuration, then from the membership. Other
+    /// addresses are tried only if both fail, so an outdated file on another machine can't override a working address.
     pub fn list_candidates(&self, node: NodeId, recorded: &Peer, configured_here: Option<Peer>) -> Vec<Peer> {
         let [confirmed, announced] = [&self.responses, &self.requests].map(|all| all.get(&node)?.configured.as_ref());
         let (hint, route) = (self.hints.get(&node), self.routes.get(&node));
@@ -40,7 +40,7 @@ impl AddressBook {
         route
     }
 
-    /// Stores the result of a round, and forgets former members.
+    /// Stores the result of a round of greetings, and removes the entries for former members.
     pub fn end_round(&mut self, round: Round, is_member: impl Fn(&NodeId) -> bool) {
         self.round = round;
         self.routes.retain(|id, _| is_member(id));

@@ -52,7 +52,7 @@ struct Round {
     reached: BTreeMap<NodeId, Peer>,
 }
 
-/// Knowledge gained from greetings. It is kept only in memory.
+/// Information collected from greetings. It is kept only in memory.
 #[derive(Default)]
 pub(crate) struct Contacts {
     book: Mutex<AddressBook>,
@@ -87,7 +87,7 @@ async fn follow(inner: Weak<Inner>) {
 }
 
 impl RaftNode {
-    /// Returns the reason to doubt this machine's wall clock, if there is one.
+    /// Returns a warning if this machine's wall clock appears to be wrong.
     pub fn clock_warning(&self) -> Option<String> {
         self.contacts().clock.lock().warning.clone()
     }
@@ -100,7 +100,7 @@ impl RaftNode {
         self.write_greeting()
     }
 
-    /// Greets a member at one address. Returns None if it responds, but runs a release without greetings.
+    /// Greets a member at one address. Returns None if the member responds, but its release does not support greetings.
     pub(crate) async fn greet(&self, node: NodeId, at: &Peer) -> Result<Option<Greeting>, String> {
         let limit = super::quorum::response_limit(self.options());
         let response = self.network().greet(node, at, &self.write_greeting(), limit).await;

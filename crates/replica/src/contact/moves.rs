@@ -12,7 +12,8 @@ use super::{Peer, RaftNode, StoredMembership};
 use crate::error::MemberError;
 
 impl RaftNode {
-    /// Tells this replica where a member is, which needs no majority. The other replicas learn the addresses from its greetings.
+    /// Gives this replica new addresses for a member. This works without a majority. The replica passes the addresses on to the others
+    /// in its greetings.
     pub async fn suggest_addresses(&self, node: NodeId, new: Peer) -> Result<(), MemberError> {
         self.check_addresses(node, &new).await.map_err(MemberError::Refused)?;
         let mut book = self.contacts().book.lock();
@@ -89,7 +90,7 @@ impl RaftNode {
         if moved.is_empty() {
             return Ok(());
         }
-        // Any change would also complete the unfinished one, without checking that enough voters respond.
+        // Changing an address would also complete the pending voter change, without checking that enough voters respond.
         if members.membership().get_joint_config().len() > 1 {
             return Err(MemberError::Refused("a change of the voters is unfinished: complete it first".to_owned()));
         }

@@ -8,7 +8,8 @@ const TOLERANCE_MS: u64 = 60_000;
 const PLAUSIBLE_MS: Range<u64> = 1_735_689_600_000..3_471_292_800_000;
 /// Longest plausible downtime: one year.
 const DOWNTIME_MS_MAX: u64 = 365 * 86_400_000;
-/// How long a jump is reported. Both times may be plausible, so nothing else can end the warning.
+/// How long to warn about a clock jump. The times before and after the jump may both be plausible, so only a timeout can clear the
+/// warning.
 const JUMP_WARNING_MS: u64 = 3_600_000;
 
 #[derive(Default)]
@@ -16,7 +17,7 @@ pub(super) struct WallClock {
     pub warning: Option<String>,
     /// The wall clock and CLOCK_BOOTTIME at the previous check.
     previous_ms: (u64, u64),
-    /// The warning about the latest jump, and its end on CLOCK_BOOTTIME.
+    /// The warning about the latest clock jump, and its expiry time on CLOCK_BOOTTIME.
     jump: Option<(String, u64)>,
     /// Differences from the clocks of the members that have responded since the previous check.
     differences_ms: Vec<u64>,
@@ -36,7 +37,7 @@ impl WallClock {
         self.differences_ms.push(peer_ms.abs_diff(wall_ms));
     }
 
-    /// Updates the warning, and logs it when it begins.
+    /// Updates the clock warning, and logs it when it first appears.
     pub fn check(&mut self, wall_ms: u64, boot_ms: u64) {
         let (previous_wall_ms, previous_boot_ms) = std::mem::replace(&mut self.previous_ms, (wall_ms, boot_ms));
         self.detect_jump(previous_wall_ms + (boot_ms - previous_boot_ms), wall_ms, boot_ms);

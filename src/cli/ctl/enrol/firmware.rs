@@ -60,7 +60,7 @@ fn text(enrol: &Enrol, id: &str, config: &Config, has_ca: bool, key: &str, contr
     if has_ca {
         put(format!("ca = \"{CA}\""));
     }
-    // A device with keys would ignore a kitchen that does not sign.
+    // A device that has public keys would ignore the kitchen's messages if they were unsigned.
     if config.signing_key_file.is_some() {
         put(format!("controller_keys = {:?}", controller_keys.iter().map(PublicKey::to_string).collect::<Vec<_>>()));
     }

@@ -15,8 +15,8 @@ const OLD_SIGNING_KEY: &str = "nodes/signing-key.old";
 /// Password of the user in `broker_user.name`, which all nodes share.
 pub const SHARED_PASSWORD: &str = "controller-password";
 
-/// Returns each broker user of the nodes, with the name of its password file. Nodes that share a user get their own users too, so that
-/// they can switch one at a time.
+/// Returns the nodes' broker users, each with the name of its password file. Nodes that share a user also get individual users, so that
+/// they can migrate one at a time.
 pub fn list_users(config: &Config) -> Vec<(String, String)> {
     let own = config.nodes.iter().map(|node| (BrokerUser::name_of(node.id), format!("nodes/password-{}", node.id)));
     own.chain(config.shared_broker_user().map(|user| (user.to_owned(), SHARED_PASSWORD.to_owned()))).collect()

@@ -13,7 +13,7 @@ const KITCHEN: &str = "main-street";
 const FOLDER: &str = "/etc/mosquitto/";
 /// Marks the start of each node's rules.
 const USER: &str = "\nuser ";
-/// Applies to the listener above it. It limits each user to one connection, so the nodes can't share a user.
+/// This setting applies to the preceding listener. It limits each user to one connection, so the nodes can't share a user.
 const BIND_CLIENT_IDS: &str = "use_username_as_clientid true\n";
 /// Marks the start of the kitchen-independent part of the configuration.
 const COMMON: &str = "allow_anonymous false\n";
@@ -24,7 +24,7 @@ pub fn rules(config: &Config) -> String {
     of_devices.replace(KITCHEN, config.kitchen.as_str()) + &missing_node_rules(config, "")
 }
 
-/// Returns the rules for the nodes' users that have none in `present`.
+/// Returns access rules for each node user that has no rules in `present`.
 pub fn missing_node_rules(config: &Config, present: &str) -> String {
     let first = RULES.split(USER).nth(1).and_then(|section| section.split_once('\n'));
     let topics = first.expect("the example has a user").1.replace(KITCHEN, config.kitchen.as_str());

@@ -75,7 +75,7 @@ impl<'a> Link<'a> {
 
     async fn read_from(&self, url: &str) -> Result<Seen, String> {
         let kitchen = self.ask(url, "/v1/kitchen?consistency=stale").await?;
-        // Earlier releases know neither orders for later nor this filter.
+        // Earlier releases support neither scheduled orders nor the `active` filter.
         let status = if kitchen["scheduled_orders"].is_null() { "open" } else { "active" };
         Ok(Seen {
             url: url.to_owned(),

@@ -140,7 +140,7 @@ impl BusyKitchen {
         let limit = Instant::now() + RECOVERY_MAX;
         while Instant::now() < limit {
             self.open.processes.check()?;
-            // Otherwise, items that burnt repeatedly would accumulate, until no open order can proceed.
+            // Without a retry, items that have burnt repeatedly would accumulate until no open order could proceed.
             self.open.client.retry_items_that_fail().await;
             let is_healthy = self.is_healthy().await;
             let instructed = self.is_any_device_instructed().await;

@@ -32,7 +32,7 @@ pub(super) fn acknowledged_writes_persist(history: &History) -> Result<(), Viola
         let first = promise.get_or_insert((to_ms, line));
         *first = (*first).min((to_ms, line));
     }
-    // The check for linearizability judges hand-outs that may have been undone.
+    // Collections that may have been undone are left to the linearisability check.
     for call in calls.iter().filter(|call| matches!(call.ask, Ask::UndoCollection { .. })) {
         promises.entry(call.ask.order()).or_default().collected = None;
     }

@@ -12,7 +12,7 @@ use crate::{Answer, Ask, Call, History, calls};
 pub(super) struct Order {
     pub(super) number: u64,
     items: usize,
-    /// Numbers of the items when the order had ended. Empty if they were not recorded.
+    /// Item numbers after the order ended. Empty if they were not recorded.
     pub(super) final_items: Vec<u32>,
     /// Line number of the response that accepted the order, or 0 if there is none.
     accepted: usize,

@@ -1,4 +1,5 @@
-//! For each recipe that a client manages, its marks, its stock and the orders for one such pizza are linearizable.
+//! Checks linearisability for each recipe that a client manages. This covers its sold-out marks, its stock, and single-pizza orders for
+//! it.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +8,7 @@ use super::linearizable::{Model, can_affect_result, judge_calls};
 use crate::orders::list_all_calls;
 use crate::{Answer, Ask, Call, History, MenuAsk};
 
-/// Sequential specification of a recipe. It starts on the menu, without a mark or a count.
+/// Sequential specification of a recipe. Initially, the recipe is on the menu, with no sold-out mark or stock count.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 struct Dish {
     is_marked: bool,

@@ -47,7 +47,7 @@ pub(super) async fn delayed_task_starts_within_orphan_ms(bench: &mut Bench) -> R
     // The lease lasts 0.5 steps. The task is due after 1 step, and may start until 1.5 steps have passed.
     let task = bench.send_task_with_one_lease(step_ms, step_ms / 2).await?;
     if bench.is_oven() {
-        // Load the slot as soon as the lease has ended, because the sensor needs time to notice.
+        // Load the slot as soon as the lease has ended, because the sensor needs time to detect the pizza.
         bench.run_for(step_ms / 2).await?;
         bench.make_due().await?;
     }

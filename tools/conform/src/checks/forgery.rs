@@ -53,7 +53,7 @@ impl Bench {
 
 pub(super) async fn forged_messages_are_ignored(bench: &mut Bench) -> Result<(), Stop> {
     let result = send_forgeries(bench, &bench.require_key()?).await;
-    // A faulty device has adopted the forged epoch, and would refuse all later checks.
+    // If the device is faulty, it has adopted the forged epoch. Advance the epoch so that later checks can still run.
     bench.next_epoch();
     result
 }

@@ -6,12 +6,12 @@ use crate::raft::Purpose;
 use crate::run::Simulation;
 
 impl Simulation {
-    /// Returns the node in charge, if its kitchen supports orders for later and changes.
+    /// Returns the node in charge, if its kitchen supports scheduled orders and order changes.
     fn find_upgraded_leader(&self) -> Option<usize> {
         self.in_charge().filter(|node| self.nodes[*node].kitchen.rules() >= Rules::ORDER_CHANGES)
     }
 
-    /// Turns some orders into orders for later. The leader's wall clock may jump before the order arrives.
+    /// Schedules some orders for a later time. The leader's wall clock may jump before the order arrives.
     pub fn maybe_postpone(&mut self, new: &mut NewOrder) {
         if let Some(node) = self.find_upgraded_leader().filter(|_| self.chance.happens(2_500)) {
             new.ready_wall = Some(self.wall(node) + self.chance.between(500_000, 900_000) / self.speed);

@@ -35,7 +35,7 @@ impl Simulation {
         self.nodes[node].kitchen_clock.anchor().at_boottime(self.mono(node))
     }
 
-    /// Returns a node's wall-clock time. It may jump, which affects only orders for later.
+    /// Returns a node's wall-clock time. It may jump, which affects only scheduled orders.
     pub fn wall(&self, node: usize) -> u64 {
         (1_700_000_000_000 + self.now as i64 + self.nodes[node].wall_shift_ms) as u64
     }

@@ -95,7 +95,8 @@ impl Simulation {
                 }
             }
             Some(Reply::Refused(Refusal::OrderEnded { .. })) => self.orders[order].acknowledged = true,
-            // The time can't be met, so the guest orders for now. An earlier request may still be accepted first.
+            // The requested time can't be met, so the guest places an immediate order instead. An earlier request may still be accepted
+            // first.
             Some(Reply::Refused(Refusal::Invalid { .. } | Refusal::TooMuchAhead { .. } | Refusal::FullyBooked))
                 if self.orders[order].new.ready_wall.is_some() =>
             {

@@ -26,12 +26,12 @@ pub const FILE: &str = "admin-token";
 /// Delay before retrying a failed proposal or file write.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Prefixes of the first token's ID and of its author's name.
+/// Prefixes for the first token's ID and author name.
 const ID_PREFIX: &str = "first-";
 const AUTHOR_PREFIX: &str = "node-";
 
-/// Returns true for a first token, including one from an earlier release. A token that is added through the API can't match,
-/// because the name of its author begins with `admin`.
+/// Returns true if this is the kitchen's first token, even if an earlier release created it. Tokens added through the API never match,
+/// because their author name begins with `admin`.
 pub fn is_first_token(token: &Token) -> bool {
     let is_generated = token.new.id.as_str().starts_with(ID_PREFIX) && token.added_by.starts_with(AUTHOR_PREFIX);
     is_generated && token.new.role == Role::Admin && token.new.name == CONFIGURED_ADMIN

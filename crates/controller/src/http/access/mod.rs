@@ -140,7 +140,7 @@ pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
                 true => next.run(request).await,
                 false => forward::to_leader(api, request, next).await,
             };
-            // `edge` describes the cluster only to known callers.
+            // `edge` adds the cluster headers only if the caller is known.
             response.extensions_mut().insert(caller);
             response
         }

@@ -13,8 +13,8 @@ pub enum Who {
     Anyone,
     /// Callers with one of these roles. Admins are always included.
     Roles(&'static [Role]),
-    /// Only root tokens, so that the thief of an ordinary admin token can't gain access that outlasts its revocation. This includes
-    /// membership changes, because a replica can write to the log and sees the tokens of forwarded requests.
+    /// Requires a root token, so that a stolen admin token can't be used to keep access after it is revoked. This also applies to
+    /// membership changes, because a replica can write to the log and sees the tokens in forwarded requests.
     Root,
 }
 

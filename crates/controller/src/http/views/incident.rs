@@ -188,7 +188,7 @@ pub enum DecisionWord {
     GiveUp,
     /// The requested action has been taken.
     Resolved,
-    /// This cluster takes the devices from another one, which then stops cooking.
+    /// Transfers the devices to this cluster from another cluster, which then stops cooking.
     TakeOver,
 }
 

@@ -49,7 +49,7 @@ pub struct KitchenView {
     pub open_orders: usize,
     /// Number of pizzas that are not packed yet.
     pub open_pizzas: u32,
-    /// Number of orders for later that are waiting for their time. The other counts exclude them.
+    /// Number of orders for later that are not yet due to start. The other counts exclude them.
     pub scheduled_orders: usize,
     /// Number of pizzas in each state.
     pub pizzas: BTreeMap<String, u32>,

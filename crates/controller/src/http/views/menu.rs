@@ -42,17 +42,19 @@ impl MenuView {
 pub struct IngredientView {
     /// Ingredient ID.
     pub id: String,
-    /// Amount in the kitchen: the count, or the sum of the hoppers if that is higher. Null without either, which means unlimited.
+    /// Amount in the kitchen, which is the counted stock or the total in the hoppers, whichever is higher. Null if neither is known, in
+    /// which case the stock is treated as unlimited.
     pub level: Option<u64>,
     /// Reported amount in each device.
     pub hoppers: BTreeMap<String, u64>,
     /// Amount for accepted pizzas that are due within a day, and have not been prepared yet.
     pub reserved: u64,
-    /// A `refill` incident is raised if less than this is unreserved.
+    /// A `refill` incident is raised when the unreserved amount falls below this level.
     pub low: u64,
-    /// Estimated milliseconds until less than one portion is left. Null if the accepted orders leave more, or if the line stands still.
+    /// Estimated milliseconds until less than one portion is left. Null if the accepted orders will not use that much, or if the line
+    /// has stopped.
     pub runs_out_in_ms: Option<u64>,
-    /// The same estimate for the sum of the hoppers.
+    /// Like `runs_out_in_ms`, but for the total amount in the hoppers.
     pub hoppers_empty_in_ms: Option<u64>,
 }
 

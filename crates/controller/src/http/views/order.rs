@@ -54,7 +54,7 @@ pub struct OrderView {
     /// Requested time of an order for later (RFC 3339, UTC).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_at: Option<String>,
-    /// True while an order for later is waiting for its time. Its status is ACCEPTED, but it is not in the queue.
+    /// True if this is an order for later that is not yet due to start. Its status is ACCEPTED, but it is not in the queue.
     pub scheduled: bool,
     /// Time until which the hand-out can be undone (RFC 3339, UTC). Present only if the order is COLLECTED.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -200,7 +200,7 @@ pub enum StatusFilter {
     Open,
     /// Open orders that are queued or in progress.
     Active,
-    /// Orders for later that are waiting for their time.
+    /// Orders for later that are not yet due to start.
     Scheduled,
     /// Closed orders.
     Ended,

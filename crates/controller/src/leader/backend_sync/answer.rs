@@ -22,7 +22,7 @@ use brigade_replica::RaftNode;
 pub struct Plan {
     /// Recipe and settings updates. Each name is paired with its command, or with a parse error.
     pub configuration: Vec<(String, Result<Command, String>)>,
-    /// Changes to items. They come before the acknowledgements, which may start their orders.
+    /// Changes to items. They are applied first, because an acknowledgement may start the order that they change.
     pub changes: Vec<Command>,
     /// Everything else in the response, such as the lease and acknowledgements. None if nothing has changed.
     pub follow: Option<BackendAnswer>,
@@ -163,7 +163,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
                 note,
                 priority: a.priority,
                 promise_ms: a.promise_ms,
-                // During an upgrade, the order is made without its names.
+                // During an upgrade, the order is still made, but its ticket details are dropped.
                 ticket: if supports_changes(kitchen) { a.ticket.clone() } else { Default::default() },
                 ready_wall: a.ready_wall,
             })
@@ -183,7 +183,7 @@ fn supports_changes(kitchen: &Kitchen) -> bool {
     kitchen.rules() >= brigade_kitchen::Rules::ORDER_CHANGES
 }
 
-/// Returns None if the order is not here yet, or the request has been answered.
+/// Returns None if the order has not arrived yet, or if the request has already been answered.
 fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
     let ItemChange { order, assignment, number, items, previous } = change.clone();
     let order =
@@ -246,7 +246,7 @@ fn commands(kitchen: &Kitchen, configuration: &Configuration) -> Vec<(String, Re
     commands
 }
 
-/// Null removes a recipe. Returns None if the menu does not contain that recipe anyway.
+/// A null `body` removes the recipe. Returns None if the recipe to remove is not on the menu.
 fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Result<Option<Command>, String> {
     let command = if body.is_null() {
         let Some(known) = kitchen.recipes().find(|recipe| recipe.id.as_str() == name.as_str()) else { return Ok(None) };
@@ -254,11 +254,11 @@ fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Resu
     } else {
         Command::PutRecipe { recipe: recipe(name, body)? }
     };
-    // Proposing it would fail the whole exchange, and so stop all orders until the upgrade is complete.
+    // Proposing an unsupported command would fail the whole exchange, which would block all orders until the upgrade is complete.
     if command.since() > kitchen.rules() {
         return Err(format!("it needs rules version {}: upgrade all replicas, then send it again", command.since()));
     }
-    // The same applies to a recipe that leaves no room for the rest of its log entry.
+    // A recipe that is too large for a log entry would also fail the whole exchange.
     if brigade_kitchen::rows::encode(&command).len() + 2_048 > brigade_replica::Options::COMMAND_BYTES_MAX {
         return Err("it is too large: remove options or ingredients".to_owned());
     }

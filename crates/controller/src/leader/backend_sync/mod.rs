@@ -77,7 +77,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
         return std::future::pending().await;
     };
     let client = BackendClient::new(&options, shared.options.kitchen.as_str());
-    // A copy of the configuration contains the backend token too. That cluster must not receive the kitchen's orders.
+    // A cluster started from a copy of the configuration also has the backend token, but must not receive the kitchen's orders.
     loop {
         shared.links.presence.wait_for_claiming(true).await;
         tokio::select! {
