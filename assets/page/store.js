@@ -15,7 +15,8 @@ const READS = [
   { name: "kitchen", path: `/v1/kitchen?${STALE}`, gap: 500, idle: 2_000, wakes: /order|pizza|device|kitchen|charge|incident/ },
   { name: "devices", path: `/v1/devices?${STALE}`, gap: 200, idle: 2_000, wakes: /attempt|device|pizza|escalated|kitchen|incident/ },
   { name: "open", path: `/v1/orders?status=active&order=oldest&limit=40&${STALE}`, gap: 300, idle: 5_000, wakes: /order|pizza|incident/ },
-  { name: "handout", path: `/v1/orders?status=ready&order=oldest&limit=100&${STALE}`, gap: 1_000, idle: 10_000, wakes: /order/ },
+  // A request scans only 2,000 archived orders, so it must begin with the newest.
+  { name: "handout", path: `/v1/orders?status=ready&limit=100&${STALE}`, reversed: true, gap: 1_000, idle: 10_000, wakes: /order/ },
   { name: "later", path: `/v1/orders?status=scheduled&order=oldest&limit=500&${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
   { name: "collected", read: readCollected, gap: 500, idle: 10_000, wakes: /order_changed/ },
   { name: "ended", path: `/v1/orders?status=ended&limit=12&${STALE}`, gap: 1_000, idle: 10_000, wakes: /order/ },
@@ -76,6 +77,7 @@ async function start(read, now) {
       // The replica read its state about halfway through the round trip. Countdowns start at that time.
       store[`${read.name}At`] = (asked + performance.now()) / 2;
       store[read.name] = read.whole ? json : json.items ?? json;
+      if (read.reversed) json.items.reverse();
       if (read.name === "kitchen") noteCharge(json.in_charge);
       if (read.name === "kitchen" && !store.history.length) sample();
     }
