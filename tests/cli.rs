@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 100] = [
+const COMMANDS: [&str; 104] = [
     "",
     "controller",
     "backend",
@@ -44,6 +44,10 @@ const COMMANDS: [&str; 100] = [
     "ctl orders cancel",
     "ctl orders collect",
     "ctl orders remake",
+    "ctl orders add",
+    "ctl orders change",
+    "ctl orders cancel-pizza",
+    "ctl orders uncollect",
     "ctl quote",
     "ctl explain",
     "ctl devices",

@@ -47,7 +47,10 @@ fn quote_predicts_time_until_order_is_ready() {
         line.order("mine", &["plain", "plain"]);
         line.until("it is ready", |l| l.end_of("mine") == Some(OrderStatus::Ready));
         let took = line.now - placed_at;
-        let (least, most) = (quote.p50_ms * 4 / 5, quote.p95_ms * 6 / 5 + 1_000);
+        // A quote does not always foresee that the order will overtake another, so that its pizzas are ready together.
+        let has_overtaken = line.kitchen().orders().next().is_some();
+        let least = quote.p50_ms * if has_overtaken { 3 } else { 4 } / 5;
+        let most = quote.p95_ms * 6 / 5 + 1_000;
         assert!((least..=most).contains(&took), "{others} orders ahead: took {took} ms, quoted {quote:?}");
     }
 }

@@ -39,7 +39,7 @@ const MUST_OCCUR: [&str; 21] = [
     "reason: Burnt",
     "status: Returned",
     "Escalated",
-    "its self-test passed",
+    "it passed its self-test",
 ];
 
 fn run(steps: &[Step]) -> Result<(), String> {
