@@ -18,6 +18,10 @@ const CERTAIN: i64 = 1 << 12;
 
 /// Returns the best delay for a load and its reason, or None if it is best to load now. `effort` limits the number of futures.
 pub(crate) fn find_delay(line: &Line, new: &Stay, effort: usize, dice: &mut Dice) -> Option<(Ms, Wait)> {
+    // On an idle line, the next decision would face the same situation, and would delay the load again.
+    if line.stays.is_empty() && line.robots.iter().all(|busy| busy.mean == 0) {
+        return None;
+    }
     if let Some(ms) = find_overbooking(line, new) {
         return Some((ms, Wait::Exit));
     }
@@ -117,4 +121,24 @@ impl<'l> Futures<'l> {
 fn estimate_burn(crew: &mut Crew<'_>, call: &Call) -> i64 {
     let (spare_ms, near_ms) = (crew.serve(call).spare_ms, 1 + call.window_ms / 8);
     if spare_ms >= near_ms { 0 } else { CERTAIN * (near_ms - spare_ms.max(0)) / near_ms }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Bake, Exit, Recipe, Risk, Time};
+
+    /// A delay seems to help here, because the slow robot is then more likely to have failed.
+    #[test]
+    fn idle_line_never_delays_load() {
+        let exits = [9_000, 1_000].map(|ms| Exit { unload: Time::exact(ms), finish: Time::exact(3_000) }).into();
+        let line = Line {
+            robots: vec![Time::default(); 2],
+            recipes: vec![Recipe { preps: Vec::new(), bakes: Vec::new(), exits, stale_ms: 100_000 }],
+            risk: Risk { burn_price: 1_000, mtbf_ms: Some(0), ..Risk::default() },
+            ..Line::default()
+        };
+        let bake = Bake { end: Time::exact(9_000), timer: 18_000, grace_ms: 0, window_ms: 7_500 };
+        assert_eq!(find_delay(&line, &Stay { recipe: 0, order: 0, slot: None, bake }, 16_000, &mut Dice(0)), None);
+    }
 }
