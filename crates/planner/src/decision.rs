@@ -2,7 +2,7 @@
 
 use crate::exits::expect_services;
 use crate::futures::find_delay;
-use crate::search::improve_plan;
+use crate::search::{improve_plan, sort_by_urgency};
 use crate::time::Dice;
 use crate::timeline::{Passage, Timeline};
 use crate::{Line, Ms, Stay, Step};
@@ -59,7 +59,18 @@ impl Wait {
 }
 
 /// Improves the previous plan with at most `effort` bookings, and returns the tasks that are due.
-pub fn decide(mut line: Line, mut plan: Vec<Step>, effort: u64, seed: u64) -> Decision {
+pub fn decide(line: Line, plan: Vec<Step>, effort: u64, seed: u64) -> Decision {
+    // If nothing is under way, a plan that starts nothing may be waiting for a device that never becomes free.
+    let is_idle = line.stays.is_empty() && line.jobs.iter().all(|job| job.ready_at == 0);
+    let fallback = is_idle.then(|| (line.clone(), sort_by_urgency(&line, &plan)));
+    let decision = follow_improved_plan(line, plan, effort, seed);
+    match fallback.filter(|_| decision.loads.is_empty() && decision.preps.is_empty()) {
+        Some((line, plan)) => Decision { effort: decision.effort, ..follow_improved_plan(line, plan, 0, seed) },
+        None => decision,
+    }
+}
+
+fn follow_improved_plan(mut line: Line, mut plan: Vec<Step>, effort: u64, seed: u64) -> Decision {
     let (mut decision, mut dice) = (Decision::default(), Dice(seed));
     if line.robots.is_empty() {
         return decision;

@@ -61,8 +61,9 @@ impl<'k> Survey<'k> {
     fn add_held(&mut self, pizza: &'k Pizza, recipe: &'k Recipe, is_ready: bool) -> Option<()> {
         let gripper = find_place(&self.grippers, pizza.place())?;
         let elapsed = -self.kitchen.measure_until(pizza.since);
-        let remaining = self.loaders[gripper].estimate_prep(recipe).time.deduct(elapsed).mean;
-        // The longer a prepared pizza has been held up, the longer that is expected to continue.
+        let prep = self.loaders[gripper].estimate_prep(recipe).time;
+        // The longer a pizza has been held up, the longer that is expected to continue.
+        let remaining = prep.deduct(elapsed).mean.max(elapsed - 2 * prep.mean);
         let ready_at =
             if pizza.state == PizzaState::Prepping { remaining } else { Ms::from(!is_ready) * (1 + elapsed) };
         let stale_at = pizza.stale_at.map(|at| self.kitchen.measure_until(at));
