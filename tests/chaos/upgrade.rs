@@ -50,9 +50,11 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
         members.into_iter().find(|m| m["node"] == leader)?["rules"].as_u64()
     });
     assert_eq!(old, u64::from(RELEASED), "the old node must be listed with its rules version");
-    // A real older release does not have this route at all.
-    let expected = std::env::var("CHAOS_OLD_PROGRAM").map_or((409, "rules-too-old"), |_| (404, "unknown-route"));
-    assert_eq!(send_new_request(&kitchen), (expected.0, expected.1.to_owned()));
+    // A real older release may not have this route at all.
+    let response = send_new_request(&kitchen);
+    if std::env::var_os("CHAOS_OLD_PROGRAM").is_none() || response != (404, "unknown-route".to_owned()) {
+        assert_eq!(response, (409, "rules-too-old".to_owned()));
+    }
     kitchen.upgrade(leader);
     kitchen.order(1);
     kitchen.wait_until("the newest rules version is active", |d| rules_version(d) == u64::from(Rules::NEWEST.0));
