@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use brigade::config::{AccessConfig, BackendConfig, Config, MenuConfig, NodeConfig, RaftConfig, StorageConfig};
-use brigade::kitchen::Settings;
 use brigade::kitchen::ceiling::BAKE_MS_MAX;
+use brigade::kitchen::{Rules, Settings};
 use brigade::telemetry;
 
 use super::net::{Address, Net, Party, Wiring};
@@ -132,7 +132,7 @@ impl Site {
             },
             storage: StorageConfig::default(),
             menu: MenuConfig { speed: 40, recipes: Vec::new() },
-            settings: Settings::default(),
+            settings: Settings::default().under(plan.rules_max.map_or(Rules::NEWEST, Rules)),
             log: telemetry::Options::default(),
         }
     }
