@@ -1,6 +1,8 @@
 //! Tests kitchens under network partitions.
 
-use brigade_check_history::{Answer, Ask, Need};
+use brigade_check_history::{Answer, Ask, History, Need};
+use reqwest::Method;
+use serde_json::json;
 
 use crate::harness::{Brokers, Party, Plan, TestKitchen, Wiring};
 
@@ -79,13 +81,21 @@ fn devices_fail_over_when_controllers_cannot_reach_broker() {
     // No controller can reach this broker, so changing the leader would not help. The devices must switch to the other broker.
     let at = kitchen.disconnect(&nodes);
     let devices: Vec<String> = kitchen.device_states().into_keys().collect();
+    let find_instruction = |history: &History, device: &String| {
+        let its = history.devices().filter(|(_, f)| f.event == "instructed" && f.device == *device);
+        its.map(|(_, f)| f.t_ms).find(|t_ms| *t_ms > at + 1_000)
+    };
+    kitchen.wait_until("the devices have had time to switch", |_| brigade::clock::boottime_ms() > at + 3_000);
+    // The scheduler may have no task for a device, so cause an instruction with a brief hold.
+    let history = kitchen.history();
+    for device in devices.iter().filter(|device| find_instruction(&history, device).is_none()) {
+        for path in ["hold", "resume"].map(|action| format!("/v1/devices/{device}/{action}")) {
+            kitchen.wait_until(&path, |d| d.send(Method::POST, 1, &path, &json!({})).status == 200);
+        }
+    }
     let spans = kitchen.wait_for("every device has received an instruction", |d| {
         let history = d.history();
-        let told = |device: &String| {
-            let its = history.devices().filter(|(_, f)| f.event == "instructed" && f.device == *device);
-            its.map(|(_, f)| f.t_ms).find(|t_ms| *t_ms > at + 1_000)
-        };
-        devices.iter().map(|device| Some(told(device)? - at)).collect::<Option<Vec<u64>>>()
+        devices.iter().map(|device| Some(find_instruction(&history, device)? - at)).collect::<Option<Vec<u64>>>()
     });
     let worst = spans.into_iter().max().unwrap_or(0);
     assert!(worst < 10_000, "a device received no instructions for {worst} ms");
