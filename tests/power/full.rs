@@ -47,6 +47,12 @@ impl SmallDisk {
         let _ = (0..chunks).try_for_each(|_| file.write_all(&chunk));
     }
 
+    /// Takes all space that has become free. A replica frees some when it deletes its old files.
+    fn top_up(&self) {
+        let mut file = File::options().append(true).open(self.ballast()).expect("the disk was filled before");
+        while file.write_all(&[7; 4096]).is_ok() {}
+    }
+
     fn make_room(&self) {
         fs::remove_file(self.ballast()).expect("the file can be removed");
     }
@@ -81,7 +87,14 @@ fn replica_with_full_disk_stops_and_catches_up_later() {
     let load = Load::start(&kitchen, &ledger, 4);
     wait_for_orders(&ledger, 20);
     disk.fill_until_free(0);
-    let (code, message) = kitchen.node(1).end();
+    let wait_for_exit = |kitchen: &mut Kitchen| {
+        wait_for("node 1 to exit", || {
+            disk.top_up();
+            kitchen.node(1).ended()
+        });
+        kitchen.node(1).end()
+    };
+    let (code, message) = wait_for_exit(&mut kitchen);
     println!("{code}: {message}");
     assert_eq!(code, 1, "a full disk must be reported as a temporary error: {message}");
     assert!(message.contains("No space left on device"), "{message}");
@@ -89,7 +102,7 @@ fn replica_with_full_disk_stops_and_catches_up_later() {
     wait_for_orders(&ledger, before + 50);
     // While the disk is still full, the replica must stop again, either during startup or soon afterwards.
     kitchen.node(1).start();
-    let (code, message) = kitchen.node(1).end();
+    let (code, message) = wait_for_exit(&mut kitchen);
     println!("{code}: {message}");
     let says_why = ["full: free some space", "No space left on device"].iter().any(|words| message.contains(words));
     assert!(code == 1 && says_why, "{code}: {message}");
