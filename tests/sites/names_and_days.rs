@@ -26,7 +26,11 @@ fn business_day_follows_daylight_saving_time() {
         ("04:00", "2026-12-17T00:00:00-06:00", "2026-12-17T06:00:00Z"),
         ("04:00", "2026-12-17T00:00:00+05:30", "2026-12-16T18:30:00Z"),
     ] {
-        let site = SiteConfig { title: None, time_zone: "America/Chicago".into(), day_starts_at: day_starts_at.into() };
+        let site = SiteConfig {
+            time_zone: "America/Chicago".into(),
+            day_starts_at: day_starts_at.into(),
+            ..SiteConfig::default()
+        };
         assert_eq!(site.parse_timestamp("from", Some(text)).ok().flatten(), parse_rfc3339(expected), "{text}");
     }
 }
@@ -49,8 +53,13 @@ fn export_and_audit_log_use_business_days() {
 #[test]
 fn check_names_each_invalid_site_key() {
     let dir = tempfile::tempdir().unwrap();
-    let more = "site = { title = ' ', time_zone = 'Chicago', day_starts_at = '25:00' }".to_owned();
+    let more =
+        "site = { title = ' ', time_zone = 'Chicago', day_starts_at = '25:00', demo_url = 'http://10.0.0.1:7409' }"
+            .to_owned();
     let config = Node { more, ..Node::new(dir.path().join("data")) }.write("node.toml");
     let said = run(brigade(&["controller", "--check", "--config", &config.to_string_lossy()])).stderr;
-    assert!(["site.title", "site.time_zone", "site.day_starts_at"].iter().all(|key| said.contains(key)), "{said}");
+    assert!(
+        ["site.title", "site.time_zone", "site.day_starts_at", "site.demo_url"].iter().all(|key| said.contains(key)),
+        "{said}"
+    );
 }

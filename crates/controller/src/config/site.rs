@@ -1,5 +1,7 @@
 //! The kitchen's title and business day. Only the API uses them: stored times are always in UTC.
 
+use std::net::SocketAddr;
+
 use jiff::civil::{Date, Time};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
@@ -21,11 +23,13 @@ pub struct SiteConfig {
     pub time_zone: String,
     /// Local time at which a business day begins, as `HH:MM`.
     pub day_starts_at: String,
+    /// URL of the control API of `brigade demo`, such as `http://127.0.0.1:7409`. Real kitchens have none.
+    pub demo_url: Option<String>,
 }
 
 impl Default for SiteConfig {
     fn default() -> Self {
-        Self { title: None, time_zone: "UTC".to_owned(), day_starts_at: "00:00".to_owned() }
+        Self { title: None, time_zone: "UTC".to_owned(), day_starts_at: "00:00".to_owned(), demo_url: None }
     }
 }
 
@@ -38,7 +42,10 @@ impl SiteConfig {
     pub(super) fn faults(&self) -> impl Iterator<Item = String> {
         let title = self.title.as_deref().filter(|title| !is_title(title));
         let title = title.map(|_| format!("site.title: use 1 to {TITLE_LENGTH_MAX} printable characters"));
-        [title, self.load_zone().err(), self.parse_day_start().err()].into_iter().flatten()
+        let demo_url = self.demo_url.as_deref().filter(|url| !is_loopback_url(url));
+        let demo_url =
+            demo_url.map(|_| "site.demo_url: use a loopback URL such as \"http://127.0.0.1:7409\"".to_owned());
+        [title, demo_url, self.load_zone().err(), self.parse_day_start().err()].into_iter().flatten()
     }
 
     /// Parses the query parameter `name` into milliseconds since 1970. A date stands for the start of that business day.
@@ -69,6 +76,12 @@ impl SiteConfig {
         Time::strptime("%H:%M", text)
             .map_err(|_| format!("site.day_starts_at is {text:?}: use a time such as \"04:00\""))
     }
+}
+
+/// Accepts only a loopback address and a port, because the URL becomes part of the page's Content Security Policy.
+fn is_loopback_url(url: &str) -> bool {
+    let address = url.strip_prefix("http://").and_then(|address| address.parse::<SocketAddr>().ok());
+    address.is_some_and(|address| address.ip().is_loopback())
 }
 
 fn is_title(text: &str) -> bool {

@@ -26,6 +26,10 @@ pub struct KitchenView {
     pub time_zone: String,
     /// Local time at which a business day begins, such as `04:00`.
     pub day_starts_at: String,
+    /// URL of the control API of `brigade demo`. Omitted in real kitchens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub demo_url: Option<String>,
     /// Random ID that distinguishes this cluster from others with the same kitchen name. Null before rules version 5.
     pub cluster_id: Option<String>,
     /// Human-readable status: the state, with the affected stages in parentheses.
@@ -213,6 +217,7 @@ impl KitchenView {
             title: info.site.title.as_ref().unwrap_or(&info.kitchen).clone(),
             time_zone: info.site.time_zone.clone(),
             day_starts_at: info.site.day_starts_at.clone(),
+            demo_url: info.site.demo_url.clone(),
             cluster_id: meta.cluster.id.map(String::from),
             status: status.text(),
             state: word(&status.state),
