@@ -4,7 +4,7 @@
 .DEFAULT_GOAL := help
 
 CARGO  ?= cargo
-DEMO   ?= --orders 20 --exit
+DEMO   ?=
 SEEDS  ?= 10000
 # With --workspace, all suites use the same features, so switching between them rebuilds nothing.
 TEST   := $(CARGO) test --workspace
@@ -19,7 +19,7 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 	examples example-opcua example-ros film
 
 ## Everyday commands
-demo: build ## Run a kitchen on this machine: DEMO="--orders 5 --kill-leader-every 5 --exit"
+demo: build ## Run a kitchen on this machine until Ctrl-C: DEMO="--kitchens 2"
 	$(CARGO) run --quiet -- demo $(DEMO)
 
 test: deps ## Run the tests that every change must pass

@@ -2,8 +2,10 @@
 //!
 //! According to the devices' own record, no pizza may be lost, made twice or burnt.
 
-#[path = "support/patience.rs"]
-mod patience;
+#[path = "demo/control.rs"]
+mod control;
+#[path = "support/process.rs"]
+mod process;
 #[path = "support/python.rs"]
 mod python;
 
@@ -11,14 +13,14 @@ use std::process::{Command, Output};
 
 use brigade::device::line::Line;
 use brigade::mqtt::{Client, Error, Event, Options};
-use patience::wait_for;
+use process::wait_for;
 use python::Robot;
 use serde_json::Value;
 
 /// Runs the demo. Returns the report from the last line of its standard output, and the complete output.
 fn run_demo(args: &[&str]) -> (Value, Output) {
     let output = Command::new(env!("CARGO_BIN_EXE_brigade"))
-        .args(["demo", "--exit", "--json", "--timeout", "120"])
+        .args(["demo", "--random-ports", "--exit", "--json", "--timeout", "120"])
         .args(args)
         .output()
         .expect("the program was built with the tests");

@@ -12,7 +12,7 @@ import tempfile
 import time
 from pathlib import Path
 
-DEMO = "demo --orders 7 --speed 20 --kill-leader-every 16 --exit --json"
+DEMO = "demo --random-ports --orders 7 --speed 20 --kill-leader-every 16 --exit --json"
 
 
 def record_kills(lines):

@@ -3,8 +3,10 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc;
 
-use crate::device::line::{self, Line};
+use crate::device::line::{self, Line, LineHandle};
 use crate::{protocol, shutdown, telemetry};
 
 /// Arguments of `brigade device`. They override the line file.
@@ -27,14 +29,63 @@ pub struct Args {
     /// Record physical events in this file (JSON Lines)
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
+    /// Read faults from standard input, as `brigade demo` sends them
+    #[arg(long, hide = true)]
+    faults_from_stdin: bool,
+}
+
+/// A change to a running device, sent as one line of JSON.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Fault {
+    /// Cuts the device's power.
+    Break(protocol::DeviceId),
+    /// Empties the device's lanes as a person would, and restores its power.
+    Repair(protocol::DeviceId),
 }
 
 /// Runs the devices until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
     telemetry::start(&telemetry::Options::default());
     let stop = shutdown::on_signals()?;
-    line::run(args.line()?, stop).await?;
+    let mut faults = args.faults_from_stdin.then(read_faults);
+    let line = args.line()?;
+    let running = line::start(line.clone(), stop.clone())?;
+    while let Some(faults) = &mut faults
+        && let Some(fault) = stop.run_until_cancelled(faults.recv()).await.flatten()
+    {
+        fault.apply(&line, &running);
+    }
+    stop.cancelled().await;
+    running.join().await;
     Ok(())
+}
+
+/// Reads standard input in a separate thread, because a blocked read would delay the shutdown of the runtime.
+fn read_faults() -> mpsc::Receiver<Fault> {
+    // The pipe already buffers the lines.
+    let (sender, receiver) = mpsc::channel(1);
+    std::thread::spawn(move || {
+        let lines = std::io::stdin().lines().map_while(Result::ok);
+        lines.filter_map(|line| serde_json::from_str(&line).ok()).try_for_each(|fault| sender.blocking_send(fault))
+    });
+    receiver
+}
+
+impl Fault {
+    fn apply(&self, line: &Line, running: &LineHandle) {
+        match self {
+            Self::Break(id) => {
+                running.kill(id);
+            }
+            Self::Repair(id) => {
+                for lane in line.devices.iter().filter(|device| device.id == *id).flat_map(|device| &device.lanes) {
+                    running.clear(id, *lane);
+                }
+                running.revive(id);
+            }
+        }
+    }
 }
 
 impl Args {

@@ -52,7 +52,7 @@ class Api(Case):
         self.assertRaises(ValueError, Kitchen, "localhost:7400")
 
     def test_closed_kitchen_requires_token(self):
-        self.start(PROGRAM, "demo", "--closed", "--orders", "1", "--speed", "100", "--keep", self.dir / "demo")
+        self.start(PROGRAM, "demo", "--random-ports", "--closed", "--orders", "1", "--speed", "100", "--keep", self.dir / "demo")
         urls, path = wait_until(lambda: re.search(r"--api (\S+) --token-file (\S+) ", self.read_log())).groups()
         self.assert_problem("unauthenticated", Kitchen(*urls.split(",")).get_order, "demo-0")
         self.assertEqual(Kitchen(*urls.split(","), token=(self.dir / path).read_text()).get_order("demo-0")["id"], "demo-0")

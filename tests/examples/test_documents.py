@@ -31,9 +31,9 @@ class Documents(Case):
         script, commands, *_ = read_blocks("docs/devices/tutorial.md", "sh")
         self.assertEqual({script, read_blocks("README.md", "sh")[0]}, {SCRIPT.read_text()})
         self.write_script("move.sh", script)
-        self.start(PROGRAM, "demo", "--keep", self.dir / "demo")
+        self.start(PROGRAM, "demo", "--random-ports", "--keep", self.dir / "demo")
         port = wait_until(lambda: re.search(r"mqtt://127.0.0.1:(\d+)\D", self.read_log()))[1]
-        _, *arguments = shlex.split(commands.splitlines()[-1].replace("PORT", port))
+        _, *arguments = shlex.split(commands.splitlines()[-1].replace("7410", port))
         self.start(PROGRAM, *arguments, "--state-dir", "state", cwd=self.dir)
         wait_until(lambda: "load oven" in self.read_log())
 

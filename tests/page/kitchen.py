@@ -27,17 +27,13 @@ class Kitchen:
     """
 
     def __init__(self, program, orders=40, speed=10):
-        command = [program, "demo", "--closed", "--orders", "1", "--speed", str(speed)]
+        command = [program, "demo", "--random-ports", "--no-restart", "--closed", "--orders", "1", "--speed", str(speed)]
         self.process = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
-        self.apis = {}
-        for line in self.process.stderr:
-            if found := re.findall(r"http://\S+", line):
-                self.apis = dict(enumerate(found, start=1))
-            if "keeps running" in line:
-                break
-        assert self.apis, "the demo did not start"
-        # The next line contains the path of the file with the admin token.
-        with open(re.search(r"--token-file (\S+)", self.process.stderr.readline())[1]) as file:
+        # The demo suggests this command once its own order is done.
+        found = next(filter(None, (re.search(r"--api (\S+) --token-file (\S+)", line) for line in self.process.stderr)), None)
+        assert found, "the demo did not start"
+        self.apis = dict(enumerate(found[1].split(","), start=1))
+        with open(found[2]) as file:
             self.token = file.read()
         # This order is due soon, but has the lowest priority, so it will be late.
         self.put("/v1/orders/table-0", {"items": ["margherita"] * 4, "promise_ms": 20_000, "priority": -10})
@@ -108,7 +104,7 @@ class Kitchen:
     def twin(self):
         """Starts the same devices a second time, as if their configuration had been copied. The caller must stop the process."""
         _, command = self.child("brigade device")
-        return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     @contextlib.contextmanager
     def person(self, name):

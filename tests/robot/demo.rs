@@ -32,7 +32,10 @@ fn commands_printed_by_demo_make_script_cook() {
         command.args(["-c", &format!("exec {line}")]).env("XDG_STATE_HOME", dir.path()).env_remove("RUST_LOG");
         command
     };
-    let _demo = Demo(Process::start(brigade(&["demo", "--orders", "1", "--speed", "40"]), &dir.path().join("demo")));
+    let _demo = Demo(Process::start(
+        brigade(&["demo", "--random-ports", "--orders", "1", "--speed", "40"]),
+        &dir.path().join("demo"),
+    ));
     let _robot = Process::start(paste(&find_line("demo", " robot --kind ")), &dir.path().join("robot"));
     find_line("robot", "is connected to kitchen demo");
     let place = find_line("demo", " orders place ");

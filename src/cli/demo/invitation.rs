@@ -1,7 +1,19 @@
-//! Tells the user how to connect their own devices to a running demo.
+//! Tells the user what to open, what to try, and how to connect their own devices to a running demo.
 
 use super::{Args, say};
 use crate::cli::local::Site;
+
+/// Prints the address to open, set apart from the other lines.
+pub(super) fn invite_browser(url: &str) {
+    say(&format!("\n  Open {url} in your browser.\n"));
+}
+
+/// Warns if the addresses differ from those in the README.
+pub(super) fn warn_about_ports(args: &Args, site: &Site) {
+    if !args.random_ports && !site.has_fixed_ports() {
+        say("Another program uses one of the ports 7400 to 7412, so the addresses differ from those in the README");
+    }
+}
 
 /// Prints the kitchen's name and brokers, and a command that adds a robot.
 pub(super) fn invite_devices(args: &Args, site: &Site) {
@@ -17,9 +29,22 @@ pub(super) fn invite_devices(args: &Args, site: &Site) {
     }
 }
 
-pub(super) fn suggest_order(site: &Site) {
-    say("To give your robot work:");
-    say(&format!("  {} ctl --api {} orders place --recipe margherita", find_program(), site.apis().join(",")));
+/// Prints commands that work as copied.
+pub(super) fn suggest_commands(args: &Args, site: &Site) {
+    let mut ctl = format!("{} ctl", find_program());
+    // BRIGADE_API may point to a real kitchen.
+    if !site.has_fixed_ports() || std::env::var_os("BRIGADE_API").is_some() {
+        ctl += &format!(" --api {}", site.apis().join(","));
+    }
+    if args.closed {
+        ctl += &format!(" --token-file {}", site.admin_token().display());
+    }
+    say("The kitchen keeps running until you press Ctrl-C. In another terminal, try:");
+    say(&format!("  {ctl} status"));
+    say(&format!("  {ctl} orders place --recipe margherita"));
+    if let Some(url) = site.demo_url() {
+        say(&format!("  curl -X POST {url}/demo/kill-leader"));
+    }
 }
 
 /// Returns the name by which the user started this program, which may not be on the PATH.

@@ -1,25 +1,32 @@
 //! `brigade demo`: runs a whole kitchen on this machine. It starts three controller processes and one process with simulated devices,
 //! places orders, and kills the leader at intervals if requested.
 //!
-//! The result relies as little as possible on the controllers, which supply only each order's status. Burnt, duplicate and lost
-//! pizzas are counted from the devices' record of physical events, and accepted orders are counted by the client.
+//! The result relies as little as possible on the controllers: see `tally`.
 
+mod control;
 mod invitation;
+mod kitchen;
 mod pool;
 mod report;
+mod robots;
+mod tally;
 
+use std::collections::BTreeSet;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use indicatif::{ProgressBar, ProgressStyle};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::clock::boottime_ms;
+use crate::kitchen::limit::Line;
 use crate::shutdown;
 
-use super::local::{Client, Placed, Plan, Processes, Record, Site, wait_until_open};
+use super::local::{Plan, Processes, Record, Site, wait_until_open};
+use kitchen::Kitchen;
 use report::Report;
 
 #[derive(clap::Args, Clone, Debug)]
@@ -65,8 +72,18 @@ pub struct Args {
     #[arg(long)]
     json: bool,
     /// Maximum time to wait for the orders, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 1_800)]
-    timeout: u64,
+    ///
+    /// With --exit, the default is 36000 divided by --speed, but at least 1800. Without --exit, there is no default.
+    #[arg(long, value_name = "SECONDS")]
+    timeout: Option<u64>,
+    /// Use random ports, even if the usual ones are free
+    ///
+    /// The usual ports are 7400 to 7402 (API), 7409 (demo controls), 7410 to 7412 (brokers) and 7420 (backend).
+    #[arg(long)]
+    random_ports: bool,
+    /// Do not restart replicas that another program killed
+    #[arg(long)]
+    no_restart: bool,
     /// Keep configuration, data, logs and the devices' record in this directory
     #[arg(long, value_name = "DIR")]
     keep: Option<std::path::PathBuf>,
@@ -75,7 +92,29 @@ pub struct Args {
 impl Args {
     fn plan(&self) -> Plan {
         let (brokers, line, keep) = (self.broker.iter().cloned().collect(), self.line.clone(), self.keep.clone());
-        Plan { speed: self.speed, brokers, line, keep, closed: self.closed, ..Plan::default() }
+        let (speed, closed, fixed_ports) = (self.speed, self.closed, !self.random_ports);
+        Plan { speed, brokers, line, keep, closed, fixed_ports, has_control_api: true, ..Plan::default() }
+    }
+
+    /// Returns the time limit for the orders, in seconds. A demo that stays open has none, because a person may hold the kitchen.
+    fn timeout_s(&self) -> Option<u64> {
+        self.timeout.or(self.exit.then_some((36_000 / self.speed).max(1_800)))
+    }
+
+    /// Returns an error if the demo was stopped, or if it has waited too long for its orders.
+    fn check_waiting(&self, since: Instant, stop: &CancellationToken) -> Result<()> {
+        if stop.is_cancelled() {
+            bail!("stopped while orders were open");
+        }
+        match self.timeout_s() {
+            Some(s) if since.elapsed().as_secs() >= s => bail!("orders are still open after {s} s: raise --timeout"),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Returns true if the user has ended a demo that runs until Ctrl-C. Errors that follow from this are not failures.
+    fn is_ended_by_user(&self, stop: &CancellationToken) -> bool {
+        stop.is_cancelled() && !self.exit
     }
 }
 
@@ -94,6 +133,7 @@ pub async fn run(args: Args) -> ExitCode {
             eprintln!("brigade: {}", report.describe_faults());
             ExitCode::FAILURE
         }
+        Err(_) if args.is_ended_by_user(&stop) => ExitCode::SUCCESS,
         Err(error) => super::exit_code(Err(error)),
     }
 }
@@ -101,10 +141,11 @@ pub async fn run(args: Args) -> ExitCode {
 async fn run_demo(args: &Args, stop: &CancellationToken) -> Result<Report> {
     let mut site = Site::lay_out(&args.plan())?;
     say(&format!("Running a kitchen with three replicas and a line of devices at {} times real time", args.speed));
-    let mut processes = Processes::start(&site)?;
-    let result = cook_orders(args, &site, &mut processes, stop).await;
-    processes.stop().await;
-    if let Err(error) = &result {
+    invitation::warn_about_ports(args, &site);
+    let result = run_kitchen(args, &site, stop).await;
+    if let Err(error) = &result
+        && !args.is_ended_by_user(stop)
+    {
         say(&format!("{error:#}; the logs of all processes are in {}", site.keep().display()));
     }
     let report = result?;
@@ -114,38 +155,51 @@ async fn run_demo(args: &Args, stop: &CancellationToken) -> Result<Report> {
     Ok(report)
 }
 
-async fn cook_orders(args: &Args, site: &Site, processes: &mut Processes, stop: &CancellationToken) -> Result<Report> {
-    let client = site.client();
+async fn run_kitchen(args: &Args, site: &Site, stop: &CancellationToken) -> Result<Report> {
     say("Waiting for the replicas to elect a leader, and for the devices to connect");
-    let line = wait_until_open(&client, site, processes, stop).await?;
-    say(&format!("The kitchen is open: its API is at {}", site.apis().join(" ")));
-    invitation::invite_devices(args, site);
-    let began_ms = boottime_ms();
-    let placed = client.place_orders(args.orders, args.pizzas, args.speed).await?;
-    say(&format!("The kitchen accepted {} orders with {} pizzas", placed.len(), pizzas_in(&placed)));
-    let kills = wait_for_orders(args, &client, processes, &placed, stop).await?;
-    let ends = client.ends_of(&placed).await?;
-    let record = Record::read(&site.record())?;
-    let report = Report::new(&placed, &ends, &record, &kills, began_ms, line, args.speed);
-    if !args.exit {
+    let (kitchen, line) = open_kitchen(args, site, stop).await?;
+    let result = cook_orders(args, site, &kitchen, line, stop).await;
+    if let Ok(report) = &result
+        && !args.exit
+    {
         report.print(false);
-        say("The kitchen keeps running until you press Ctrl-C. To see its status:");
-        let token = match args.closed {
-            true => format!(" --token-file {}", site.admin_token().display()),
-            false => String::new(),
-        };
-        say(&format!("  brigade ctl --api {}{token} status", site.apis().join(",")));
-        if !args.closed {
-            invitation::invite_devices(args, site);
-            invitation::suggest_order(site);
-        }
+        invitation::suggest_commands(args, site);
+        invitation::invite_browser(&site.apis()[0]);
         stop.cancelled().await;
     }
-    Ok(report)
+    kitchen.close().await;
+    result
 }
 
-fn pizzas_in(placed: &[Placed]) -> usize {
-    placed.iter().map(|order| order.items.len()).sum()
+/// Starts a kitchen's processes, and waits until its devices are up. Returns the kitchen and the line's capacity.
+async fn open_kitchen(args: &Args, site: &Site, stop: &CancellationToken) -> Result<(Arc<Kitchen>, Line)> {
+    let mut processes = Processes::start(site)?;
+    let line = wait_until_open(&site.client(), site, &mut processes, stop).await;
+    if line.is_err() {
+        processes.stop().await;
+    }
+    let line = line?;
+    Ok((Kitchen::supervise(args, site, processes, stop)?, line))
+}
+
+async fn cook_orders(
+    args: &Args,
+    site: &Site,
+    kitchen: &Kitchen,
+    line: Line,
+    stop: &CancellationToken,
+) -> Result<Report> {
+    invitation::invite_devices(args, site);
+    invitation::invite_browser(&site.apis()[0]);
+    let began_ms = boottime_ms();
+    let placed = kitchen.client.place_orders(args.orders, args.pizzas, args.speed).await?;
+    let pizzas: usize = placed.iter().map(|order| order.items.len()).sum();
+    say(&format!("The kitchen accepted {} orders with {pizzas} pizzas", placed.len()));
+    let ids = kitchen.accepted.get_or_init(|| placed.iter().map(|order| order.id.clone()).collect());
+    wait_for_orders(args, kitchen, ids, stop).await?;
+    let orders = kitchen.client.list_orders("all").await.context("no replica returned its orders")?;
+    let (record, kills) = (Record::read(&site.record())?, kitchen.kills.lock().await);
+    Ok(Report::new(&placed, &orders, &record, &kills, began_ms, line, args.speed))
 }
 
 /// Prints a progress message to standard error.
@@ -153,53 +207,43 @@ fn say(text: &str) {
     eprintln!("{text}");
 }
 
-/// Waits for all orders to close, killing the leader at the requested interval. Returns the time of each kill.
-async fn wait_for_orders(
-    args: &Args,
-    client: &Client,
-    processes: &mut Processes,
-    placed: &[Placed],
-    stop: &CancellationToken,
-) -> Result<Vec<u64>> {
-    let limit = Instant::now() + Duration::from_secs(args.timeout);
-    let bar = progress_bar(placed.len() as u64);
+/// Waits for the demo's own orders to close, killing the leader at the requested interval.
+async fn wait_for_orders(args: &Args, kitchen: &Kitchen, ids: &[String], stop: &CancellationToken) -> Result<()> {
+    let (since, bar) = (Instant::now(), progress_bar(ids.len() as u64));
     let every = args.kill_leader_every.map(Duration::from_secs);
     let mut next_kill = every.map(|every| Instant::now() + every);
-    let mut kills = Vec::new();
     // Without a terminal the progress bar is hidden, so print a line every 10% instead.
     let mut reported = 0;
     loop {
-        let open = client.open_orders().await;
-        if let Some(open) = open {
-            let ended = placed.len() - open.min(placed.len());
-            bar.set_position(ended as u64);
-            if bar.is_hidden() && ended >= reported + placed.len().div_ceil(10) {
-                reported = ended;
-                say(&format!("{ended} of {} orders are closed", placed.len()));
+        if let Some(closed) = count_closed(kitchen, ids).await {
+            bar.set_position(closed as u64);
+            if bar.is_hidden() && closed >= reported + ids.len().div_ceil(10) {
+                reported = closed;
+                say(&format!("{closed} of {} orders are closed", ids.len()));
             }
-            if open == 0 {
+            if closed == ids.len() {
                 break;
             }
         }
-        if stop.is_cancelled() {
-            bail!("stopped while orders were open");
-        }
-        if Instant::now() > limit {
-            bail!("orders are still open after {} s", args.timeout);
-        }
-        processes.revive()?;
+        args.check_waiting(since, stop)?;
+        kitchen.check().await?;
         if next_kill.is_some_and(|at| Instant::now() >= at)
-            && let Some(leader) = client.leader().await
-            && processes.kill(leader)?
+            && let Some(leader) = kitchen.kill_leader(false).await?
         {
-            kills.push(boottime_ms());
             bar.suspend(|| say(&format!("Killed node {leader}, the leader")));
             next_kill = every.map(|every| Instant::now() + every);
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        tokio::time::sleep(Duration::from_millis(200)).await;
     }
     bar.finish();
-    Ok(kills)
+    Ok(())
+}
+
+/// Counts the orders with these IDs that are no longer open. Returns None if no replica responds.
+async fn count_closed(kitchen: &Kitchen, ids: &[String]) -> Option<usize> {
+    let orders = kitchen.client.list_orders("open").await?;
+    let open: BTreeSet<&str> = orders.iter().filter_map(|order| order["id"].as_str()).collect();
+    Some(ids.iter().filter(|id| !open.contains(id.as_str())).count())
 }
 
 fn progress_bar(orders: u64) -> ProgressBar {
@@ -207,4 +251,23 @@ fn progress_bar(orders: u64) -> ProgressBar {
     let bar = ProgressBar::new(orders);
     bar.enable_steady_tick(Duration::from_millis(500));
     bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    #[derive(Parser)]
+    struct Program {
+        #[command(flatten)]
+        args: super::Args,
+    }
+
+    #[test]
+    fn default_timeout_follows_speed_and_applies_only_with_exit() {
+        let timeout_s = |line: &str| Program::parse_from(line.split(' ')).args.timeout_s();
+        assert_eq!(timeout_s("demo --exit --speed 1"), Some(36_000));
+        assert_eq!(timeout_s("demo --exit --speed 1000"), Some(1_800));
+        assert_eq!((timeout_s("demo"), timeout_s("demo --timeout 5")), (None, Some(5)));
+    }
 }

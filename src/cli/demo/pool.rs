@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -11,8 +12,10 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::super::local::{Backend, Client, Placed, Plan, Processes, Record, Site, wait_until_open};
-use super::{Args, say};
+use super::super::local::{Backend, Placed, Plan, Record, Site};
+use super::kitchen::Kitchen;
+use super::tally::{Tally, count_items, is_ready};
+use super::{Args, invitation, open_kitchen, say};
 
 /// Result of the demo.
 #[derive(Debug, Default, Serialize)]
@@ -21,7 +24,9 @@ struct Report {
     accepted: usize,
     /// Accepted orders that became READY.
     completed: usize,
-    /// Accepted orders that did not become READY.
+    /// Accepted orders that a person cancelled.
+    cancelled: usize,
+    /// Other accepted orders that did not become READY, and ready orders with a pizza that no device packed.
     lost: usize,
     /// Orders that moved from one kitchen to another.
     moved: usize,
@@ -29,7 +34,7 @@ struct Report {
     made_in_two_kitchens: usize,
     /// Number of orders for each kitchen.
     by_kitchen: BTreeMap<String, usize>,
-    /// Packed pizzas, according to the devices' records.
+    /// Packed pizzas in the accepted orders, according to the devices' records.
     pizzas_delivered: usize,
     pizzas_ordered: usize,
     /// Duplicate executions and deliveries, according to the devices' records.
@@ -39,8 +44,26 @@ struct Report {
 }
 
 impl Report {
+    /// Adds the counts of all kitchens. Only the pizzas of the orders in `ids` count as delivered, because people may have ordered more.
+    fn add_tallies(&mut self, tallies: &[Tally], ids: &[String]) {
+        for tally in tallies {
+            self.pizzas_delivered += tally.count_delivered(ids);
+            self.lost += tally.lost;
+            self.made_twice += tally.made_twice;
+            self.burnt += tally.burnt;
+        }
+        let is_doubled = |id: &&String| tallies.iter().filter(|tally| tally.delivered.contains_key(*id)).count() > 1;
+        self.made_in_two_kitchens = ids.iter().filter(is_doubled).count();
+    }
+
     fn is_good(&self) -> bool {
         self.lost + self.made_twice + self.made_in_two_kitchens == 0 && self.pizzas_delivered == self.pizzas_ordered
+    }
+
+    fn describe_faults(&self) -> String {
+        let Self { lost, made_twice, made_in_two_kitchens: doubled, pizzas_delivered, pizzas_ordered, .. } = self;
+        let pizzas = format!("{pizzas_delivered} of {pizzas_ordered} pizzas delivered");
+        format!("{lost} orders lost, {doubled} made in two kitchens, {made_twice} pizzas made twice, {pizzas}")
     }
 
     fn print(&self, json: bool) {
@@ -57,17 +80,15 @@ impl Report {
         );
         match self.is_good() {
             true => eprintln!("  result   nothing lost, nothing made twice"),
-            false => eprintln!("  result   WRONG: {self:?}"),
+            false => eprintln!("  result   WRONG: {}", self.describe_faults()),
         }
     }
 }
 
-/// One kitchen with its processes.
-struct Kitchen {
-    name: String,
+/// One kitchen of the pool.
+struct Member {
+    kitchen: Arc<Kitchen>,
     site: Site,
-    processes: Processes,
-    client: Client,
 }
 
 /// Runs the demo. Returns exit code 1 if anything is lost or made twice, or if the demo itself fails.
@@ -75,9 +96,10 @@ pub async fn run(args: &Args, kitchens: u32, stop: &CancellationToken) -> ExitCo
     match run_demo(args, kitchens, stop).await {
         Ok(report) if report.is_good() => ExitCode::SUCCESS,
         Ok(report) => {
-            eprintln!("brigade: an order was lost or made twice: {report:?}");
+            eprintln!("brigade: {}", report.describe_faults());
             ExitCode::FAILURE
         }
+        Err(_) if args.is_ended_by_user(stop) => ExitCode::SUCCESS,
         Err(error) => super::super::exit_code(Err(error)),
     }
 }
@@ -86,73 +108,68 @@ async fn run_demo(args: &Args, count: u32, stop: &CancellationToken) -> Result<R
     let directory = tempfile::Builder::new().prefix("brigade-pool-").tempdir()?;
     let dir = args.keep.clone().unwrap_or_else(|| directory.path().to_owned());
     std::fs::create_dir_all(&dir)?;
-    let mut backend = Backend::start(&dir).await?;
-    say(&format!(
-        "Running a main backend at {} and {count} kitchens, at {} times real time",
-        backend.url(),
-        args.speed
-    ));
+    let mut backend = Backend::start(&dir, !args.random_ports).await?;
+    say(&format!("Running a main backend and {count} kitchens at {} times real time", args.speed));
     let mut kitchens = Vec::new();
-    for n in 1..=count {
-        kitchens.push(open(args, &dir, &backend, format!("kitchen{n}")).await?);
-    }
-    let result = cook_orders(args, &backend, &mut kitchens, stop).await;
-    for kitchen in &mut kitchens {
-        kitchen.processes.stop().await;
+    let result = async {
+        for n in 1..=count {
+            kitchens.push(open(args, &dir, &backend, n, stop).await?);
+        }
+        cook_orders(args, &backend, &kitchens, stop).await
+    };
+    let result = result.await;
+    for member in &kitchens {
+        member.kitchen.close().await;
     }
     backend.stop().await;
-    if let Err(error) = &result {
+    if let Err(error) = &result
+        && !args.is_ended_by_user(stop)
+    {
         say(&format!("{error:#}; use --keep DIR to keep the logs"));
     }
     result
 }
 
-/// Registers a kitchen and starts its processes.
-async fn open(args: &Args, dir: &Path, backend: &Backend, name: String) -> Result<Kitchen> {
-    let directory = dir.join(&name);
-    let (line, keep, connection) = (args.line.clone(), Some(directory), backend.register(&name).await?);
-    let plan = Plan { speed: args.speed, line, keep, name: name.clone(), backend: Some(connection), ..Plan::default() };
-    let site = Site::lay_out(&plan)?;
-    let processes = Processes::start(&site)?;
-    let client = site.client();
-    Ok(Kitchen { name, site, processes, client })
+/// Registers kitchen number `n`, starts it, and waits until it is open.
+async fn open(args: &Args, dir: &Path, backend: &Backend, n: u32, stop: &CancellationToken) -> Result<Member> {
+    let name = format!("kitchen{n}");
+    let (keep, connection) = (Some(dir.join(&name)), Some(backend.register(&name).await?));
+    let fixed_ports = n == 1 && !args.random_ports;
+    let site = Site::lay_out(&Plan { keep, name, backend: connection, fixed_ports, ..args.plan() })?;
+    if fixed_ports {
+        invitation::warn_about_ports(args, &site);
+    }
+    let (kitchen, _) = open_kitchen(args, &site, stop).await?;
+    say(&format!("{} is open: its API is at {}", site.name(), site.apis().join(",")));
+    invitation::invite_devices(args, &site);
+    Ok(Member { kitchen, site })
 }
 
-async fn cook_orders(
-    args: &Args,
-    backend: &Backend,
-    kitchens: &mut [Kitchen],
-    stop: &CancellationToken,
-) -> Result<Report> {
-    say("Waiting for the replicas in each kitchen to elect a leader, and for the devices to connect");
-    for kitchen in kitchens.iter_mut() {
-        wait_until_open(&kitchen.client, &kitchen.site, &mut kitchen.processes, stop).await?;
-        say(&format!("{} is open: its API is at {}", kitchen.name, kitchen.site.apis().join(" ")));
-        super::invitation::invite_devices(args, &kitchen.site);
-    }
+async fn cook_orders(args: &Args, backend: &Backend, kitchens: &[Member], stop: &CancellationToken) -> Result<Report> {
+    invitation::invite_browser(&backend.page_url());
     let menu = wait_for_menu(backend).await?;
     let placed = place(args, backend, &menu).await?;
     say(&format!("The backend accepted {} orders", placed.len()));
     let quarter = placed.len() / 4;
     wait_for_orders(args, backend, kitchens, &placed, stop, |completed| completed >= quarter).await?;
-    let first = &kitchens[0];
-    say(&format!("Taking all ovens in {} out of service", first.name));
+    let (first, name) = (&kitchens[0].kitchen, kitchens[0].site.name());
+    say(&format!("Taking all ovens in {name} out of service"));
     set_ovens(first, "drain").await?;
     let began = Instant::now();
-    wait_until_out_of_order(backend, &first.name).await?;
+    wait_until_out_of_order(backend, name).await?;
     let ms = began.elapsed().as_millis();
     say(&format!(
-        "{} is out of order. The backend noticed after {ms} ms, and is moving the orders that have not been started",
-        first.name
+        "{name} is out of order. The backend noticed after {ms} ms, and is moving the orders that have not been started"
     ));
-    wait_until_moved(backend, &first.name, &placed).await?;
-    set_ovens(&kitchens[0], "resume").await?;
-    say(&format!("The ovens in {} are back in service", kitchens[0].name));
+    wait_until_moved(backend, name, &placed).await?;
+    set_ovens(first, "resume").await?;
+    say(&format!("The ovens in {name} are back in service"));
     wait_for_orders(args, backend, kitchens, &placed, stop, |completed| completed == placed.len()).await?;
     let report = compile_report(backend, kitchens, &placed).await?;
     report.print(args.json);
     if !args.exit {
-        say(&format!("The kitchens keep running until you press Ctrl-C. Web page of the backend: {}/", backend.url()));
+        say("The kitchens keep running until you press Ctrl-C.");
+        invitation::invite_browser(&backend.page_url());
         stop.cancelled().await;
     }
     Ok(report)
@@ -183,22 +200,22 @@ async fn place(args: &Args, backend: &Backend, menu: &[String]) -> Result<Vec<Pl
     Ok(placed)
 }
 
-/// Waits until the number of completed orders satisfies `is_enough`.
+/// Waits until the number of completed or cancelled orders satisfies `is_enough`.
 async fn wait_for_orders(
     args: &Args,
     backend: &Backend,
-    kitchens: &mut [Kitchen],
+    kitchens: &[Member],
     placed: &[Placed],
     stop: &CancellationToken,
     is_enough: impl Fn(usize) -> bool,
 ) -> Result<()> {
-    let limit = Instant::now() + Duration::from_secs(args.timeout);
+    let since = Instant::now();
     let mut reported = 0;
     loop {
         let mut completed = 0;
         for order in placed {
-            let is_done = backend.order(&order.id).await.is_ok_and(|o| o["classic_status"] == "completed");
-            completed += usize::from(is_done);
+            let shown = backend.order(&order.id).await.unwrap_or_default();
+            completed += usize::from(shown["classic_status"] == "completed" || shown["status"] == "CANCELLED");
         }
         if completed >= reported + placed.len().div_ceil(10) {
             reported = completed;
@@ -207,14 +224,9 @@ async fn wait_for_orders(
         if is_enough(completed) {
             return Ok(());
         }
-        if stop.is_cancelled() {
-            bail!("stopped while orders were open");
-        }
-        if Instant::now() > limit {
-            bail!("orders are still open after {} s", args.timeout);
-        }
-        for kitchen in kitchens.iter_mut() {
-            kitchen.processes.revive()?;
+        args.check_waiting(since, stop)?;
+        for member in kitchens {
+            member.kitchen.check().await?;
         }
         sleep(Duration::from_millis(200)).await;
     }
@@ -258,28 +270,44 @@ async fn wait_until_moved(backend: &Backend, kitchen: &str, placed: &[Placed]) -
     bail!("orders were not moved from {kitchen}, although it is out of order")
 }
 
-async fn compile_report(backend: &Backend, kitchens: &[Kitchen], placed: &[Placed]) -> Result<Report> {
+async fn compile_report(backend: &Backend, kitchens: &[Member], placed: &[Placed]) -> Result<Report> {
     let mut report = Report { accepted: placed.len(), ..Report::default() };
     for order in placed {
         let shown = backend.order(&order.id).await?;
-        let is_ready = matches!(shown["status"].as_str(), Some("READY" | "COLLECTED"));
-        report.completed += usize::from(is_ready);
-        report.lost += usize::from(!is_ready);
-        report.pizzas_ordered += order.items.len();
+        let is_cancelled = shown["status"] == "CANCELLED";
+        report.completed += usize::from(is_ready(&shown));
+        report.cancelled += usize::from(is_cancelled);
+        report.lost += usize::from(!is_ready(&shown) && !is_cancelled);
+        report.pizzas_ordered += if is_cancelled { 0 } else { count_items(&shown) };
         report.moved += usize::from(shown["assignment"].as_u64() > Some(1));
         let kitchen = shown["kitchen"].as_str().unwrap_or("-").to_owned();
         *report.by_kitchen.entry(kitchen).or_default() += 1;
-        let mut made = 0;
-        for kitchen in kitchens {
-            made += usize::from(kitchen.client.status_of(&order.id).await.is_some_and(|s| s == "READY"));
-        }
-        report.made_in_two_kitchens += usize::from(made > 1);
     }
-    for kitchen in kitchens {
-        let record = Record::read(&kitchen.site.record())?;
-        report.pizzas_delivered += record.delivered().values().sum::<usize>();
-        report.made_twice += record.made_twice();
-        report.burnt += record.burnt();
+    let mut tallies = Vec::new();
+    for member in kitchens {
+        let orders = member.kitchen.client.list_orders("all").await.context("a kitchen did not return its orders")?;
+        tallies.push(Tally::count(&orders, &Record::read(&member.site.record())?, &[]));
     }
+    report.add_tallies(&tallies, &placed.iter().map(|order| order.id.clone()).collect::<Vec<_>>());
     Ok(report)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn judge(kitchens: &[&[&str]]) -> Report {
+        let tally =
+            |ids: &&[&str]| Tally { delivered: ids.iter().map(|id| (id.to_string(), 1)).collect(), ..Tally::default() };
+        let mut report = Report { pizzas_ordered: 1, ..Report::default() };
+        report.add_tallies(&kitchens.iter().map(tally).collect::<Vec<_>>(), &["demo-0".to_owned()]);
+        report
+    }
+
+    #[test]
+    fn order_of_a_person_does_not_change_result() {
+        assert!(judge(&[&["demo-0"], &["table-7"]]).is_good());
+        assert!(!judge(&[&[], &["table-7"]]).is_good());
+        assert_eq!(judge(&[&["demo-0"], &["demo-0"]]).made_in_two_kitchens, 1);
+    }
 }

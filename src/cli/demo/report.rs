@@ -1,9 +1,9 @@
 //! Result of the demo, as readable text or as one JSON object.
 
-use std::collections::BTreeMap;
-
 use serde::Serialize;
+use serde_json::Value;
 
+use super::tally::Tally;
 use crate::cli::local::{Placed, Record};
 use crate::kitchen::Recipe;
 use crate::kitchen::limit::{Line, lower_bound};
@@ -20,7 +20,7 @@ pub struct Report {
     pub failed: usize,
     /// Accepted orders whose final status is CANCELLED.
     pub cancelled: usize,
-    /// Packed pizzas, except those that burnt, were dropped or failed an inspection.
+    /// Packed pizzas in the completed orders, except those that burnt, were dropped or were rejected.
     pub pizzas_delivered: usize,
     /// Number of remakes started.
     pub remade: usize,
@@ -30,7 +30,7 @@ pub struct Report {
     pub made_twice: usize,
     /// Number of collisions, where a device tried to put something in an occupied place.
     pub invariants_broken: usize,
-    /// Accepted orders that did not reach a final status, plus one if fewer pizzas were delivered than ordered.
+    /// Accepted orders that did not reach a final status, and ready orders with a pizza that no device packed.
     pub lost: usize,
     /// Number of times that the leader was killed.
     pub failovers: usize,
@@ -45,21 +45,22 @@ pub struct Report {
 }
 
 impl Report {
-    /// Creates the report from the orders, their final status, the devices' record and the times at which leaders were killed.
+    /// Creates the report from the demo's orders, all orders in the kitchen, the devices' record and the times of the kills.
     pub fn new(
         placed: &[Placed],
-        ends: &BTreeMap<String, String>,
+        orders: &[Value],
         record: &Record,
         kills: &[u64],
         began_ms: u64,
         line: Line,
         speed: u64,
     ) -> Self {
-        let ended = |words: &[&str]| ends.values().filter(|end| words.contains(&end.as_str())).count();
-        let delivered = record.delivered().values().sum();
-        let wanted: usize =
-            placed.iter().filter(|p| ends.get(&p.id).is_some_and(|e| e == "READY")).map(|p| p.items.len()).sum();
-        let without_end = placed.len() - ended(&["READY", "COLLECTED", "CANCELLED", "FAILED", "RETURNED"]);
+        let ids: Vec<String> = placed.iter().map(|order| order.id.clone()).collect();
+        let tally = Tally::count(orders, record, &ids);
+        let own: Vec<&Value> = orders.iter().filter(|order| ids.iter().any(|id| order["id"] == **id)).collect();
+        let ended =
+            |words: &[&str]| own.iter().filter(|order| words.iter().any(|word| order["status"] == *word)).count();
+        let unfinished = own.len() - ended(&["READY", "COLLECTED", "CANCELLED", "FAILED", "RETURNED"]);
         let makespan_ms = record.last_packed_ms().unwrap_or(began_ms).saturating_sub(began_ms);
         let bound_ms = lower_bound(&recipes(placed, speed), line).map_or(0, |(ms, _)| ms);
         Self {
@@ -67,12 +68,12 @@ impl Report {
             completed: ended(&["READY", "COLLECTED"]),
             failed: ended(&["FAILED", "RETURNED"]),
             cancelled: ended(&["CANCELLED"]),
-            pizzas_delivered: delivered,
+            pizzas_delivered: tally.count_delivered(&ids),
             remade: record.remade(),
-            burnt: record.burnt(),
-            made_twice: record.made_twice(),
+            burnt: tally.burnt,
+            made_twice: tally.made_twice,
             invariants_broken: record.collisions(),
-            lost: without_end + usize::from(delivered < wanted),
+            lost: tally.lost + unfinished,
             failovers: kills.len(),
             failover_ms: record.failovers_ms(kills),
             makespan_s: makespan_ms as f64 / 1_000.0,

@@ -1,6 +1,8 @@
 //! Runs a local main backend and provides a client for it. Used by the demo and by tests.
 
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -14,6 +16,7 @@ use crate::loopback::Claim;
 use crate::tls::Dialer;
 
 use super::client::Placed;
+use super::ports::{BACKEND_PORT, find_free};
 use super::processes::{spawn_with, terminate};
 
 /// Timeout for backend startup and for request retries.
@@ -34,19 +37,23 @@ pub struct Backend {
 
 impl Backend {
     /// Starts a backend and waits until it is ready.
-    pub async fn start(dir: &Path) -> Result<Self> {
-        Self::start_with(dir, &[]).await
+    pub async fn start(dir: &Path, prefers_fixed_port: bool) -> Result<Self> {
+        Self::start_at(prefers_fixed_port.then_some(BACKEND_PORT).and_then(find_free), dir, &[]).await
     }
 
-    /// Like [`Backend::start`], with settings as environment variables (`BRIGADE_BACKEND_…`).
+    /// Starts a backend on a random port, with settings as environment variables (`BRIGADE_BACKEND_…`).
     pub async fn start_with(dir: &Path, settings: &[(&str, &str)]) -> Result<Self> {
+        Self::start_at(None, dir, settings).await
+    }
+
+    async fn start_at(address: Option<SocketAddr>, dir: &Path, settings: &[(&str, &str)]) -> Result<Self> {
         let claim = Claim::of(1)?;
         let http = Dialer::plain().http().timeout(Duration::from_secs(10)).build()?;
         let settings = settings.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect();
         let mut backend = Self {
             child: None,
             dir: dir.to_owned(),
-            url: format!("http://{}", claim.addresses()[0]),
+            url: format!("http://{}", address.unwrap_or(claim.addresses()[0])),
             _claim: claim,
             http,
             settings,
@@ -63,7 +70,7 @@ impl Backend {
         let args = ["backend", "--listen", listen, "--database", &database].map(str::to_owned);
         let settings = self.settings.iter().map(|(key, value)| (key.as_str(), value.as_str()));
         let environment: Vec<(&str, &str)> = settings.chain([("BRIGADE_BACKEND_OPERATOR_TOKEN", OPERATOR)]).collect();
-        self.child = Some(spawn_with(&args, &self.dir.join("backend.log"), &environment)?);
+        self.child = Some(spawn_with(&args, &self.dir.join("backend.log"), &environment, Stdio::null())?);
         Ok(())
     }
 
@@ -84,6 +91,11 @@ impl Backend {
 
     pub fn url(&self) -> &str {
         &self.url
+    }
+
+    /// Returns the address of the backend's page, which signs the visitor in as the operator.
+    pub fn page_url(&self) -> String {
+        format!("{}/#token={OPERATOR}", self.url)
     }
 
     async fn wait_until_ready(&self) -> Result<()> {

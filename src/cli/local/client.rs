@@ -26,6 +26,7 @@ pub struct Placed {
 }
 
 /// Client for the replicas' API.
+#[derive(Clone)]
 pub struct Client {
     http: reqwest::Client,
     apis: Vec<String>,
@@ -178,12 +179,16 @@ impl Client {
 
     /// Returns the IDs of all orders that the kitchen has ever accepted, by order number. None if no replica responds.
     pub async fn orders_by_number(&self) -> Option<BTreeMap<u64, String>> {
-        let (mut orders, mut cursor) = (BTreeMap::new(), String::new());
+        let orders = self.list_orders("all").await?;
+        orders.iter().map(|order| Some((order["number"].as_u64()?, order["id"].as_str()?.to_owned()))).collect()
+    }
+
+    /// Returns all orders that match a status filter of the API, oldest first. None if no replica responds.
+    pub async fn list_orders(&self, status: &str) -> Option<Vec<Value>> {
+        let (mut orders, mut cursor) = (Vec::new(), String::new());
         loop {
-            let page = self.get(&format!("/v1/orders?limit=500&order=oldest{cursor}")).await?;
-            for order in page["items"].as_array()? {
-                orders.insert(order["number"].as_u64()?, order["id"].as_str()?.to_owned());
-            }
+            let mut page = self.get(&format!("/v1/orders?status={status}&limit=500&order=oldest{cursor}")).await?;
+            orders.append(page["items"].as_array_mut()?);
             match page["next"].as_str() {
                 Some(next) => cursor = format!("&cursor={next}"),
                 None => return Some(orders),
@@ -210,6 +215,12 @@ impl Client {
     /// Returns the leader's node ID, according to the first replica that responds.
     pub async fn leader(&self) -> Option<u64> {
         self.get("/v1/cluster?consistency=stale").await?.pointer("/leader")?.as_u64()
+    }
+
+    /// Returns true if every replica is ready to process requests.
+    pub async fn are_all_ready(&self) -> bool {
+        let answers = self.apis.iter().map(|api| self.http.get(format!("{api}/readyz")).send());
+        futures::future::join_all(answers).await.into_iter().all(|answer| answer.is_ok_and(|a| a.status().is_success()))
     }
 
     /// Returns the final status of each order.

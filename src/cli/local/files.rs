@@ -1,20 +1,22 @@
-//! Files and addresses of a kitchen on this machine. All ports are on loopback and are chosen by the operating system.
+//! Files and addresses of a kitchen on this machine. All ports are on loopback.
 
-use std::net::SocketAddr;
+use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-use crate::config::{AccessConfig, BackendConfig, Config, MenuConfig, NodeConfig, RaftConfig, StorageConfig};
-use crate::device::line::Line;
+use crate::config::{
+    AccessConfig, BackendConfig, Config, MenuConfig, NodeConfig, RaftConfig, SiteConfig, StorageConfig,
+};
+use crate::device::line::{DeviceLine, Line};
 use crate::files;
 use crate::http::access;
 use crate::kitchen::Settings;
 use crate::kitchen::ceiling::BAKE_MS_MAX;
-use crate::loopback::Claim;
 use crate::telemetry;
 
 use super::client::Client;
+use super::ports::Ports;
 
 /// Number of replicas.
 const NODES: u64 = 3;
@@ -44,6 +46,10 @@ pub struct Plan {
     pub closed: bool,
     /// Whether messages to devices are signed even if the kitchen is not closed.
     pub signed: bool,
+    /// Whether to use the ports that the README refers to, if they are free.
+    pub fixed_ports: bool,
+    /// Whether the caller serves the demo's control API, so that the replicas announce its URL.
+    pub has_control_api: bool,
 }
 
 /// Files and addresses of a kitchen.
@@ -51,7 +57,9 @@ pub struct Site {
     dir: PathBuf,
     /// Guard that deletes the temporary directory on drop. None if the directory is to be kept.
     temporary: Option<tempfile::TempDir>,
-    _claim: Claim,
+    ports: Ports,
+    /// URL of the demo's control API, if there is one.
+    demo_url: Option<String>,
     nodes: Vec<NodeConfig>,
     brokers: Vec<String>,
     line: Option<PathBuf>,
@@ -77,11 +85,12 @@ impl Site {
             }
         };
         std::fs::create_dir_all(&dir).with_context(|| format!("can't create directory {}", dir.display()))?;
-        let claim = Claim::of(3 * NODES as usize)?;
-        let at = |n: u64, of: usize| claim.addresses()[of * NODES as usize + n as usize - 1];
-        let node = |n| NodeConfig { id: n, peer: at(n, 0).to_string(), api: at(n, 1).to_string(), witness: false };
+        let ports = Ports::reserve(plan.fixed_ports)?;
+        let demo_url = plan.has_control_api.then_some(format!("http://{}", ports.control.local_addr()?));
+        let at = |n: u64, of: [SocketAddr; 3]| of[n as usize - 1].to_string();
+        let node = |n| NodeConfig { id: n, peer: at(n, ports.peers), api: at(n, ports.apis), witness: false };
         let nodes: Vec<NodeConfig> = (1..=NODES).map(node).collect();
-        let embedded: Vec<SocketAddr> = (1..=NODES).map(|n| at(n, 2)).collect();
+        let embedded = ports.brokers;
         let brokers = match plan.brokers.is_empty() {
             false => plan.brokers.clone(),
             true => embedded.iter().map(|address| format!("mqtt://{address}")).collect(),
@@ -90,7 +99,7 @@ impl Site {
         let (line, backend, token) = (plan.line.clone(), plan.backend.clone(), plan.closed.then(access::draw));
         let (speed, settings) = (plan.speed, plan.settings.clone());
         let mut site =
-            Self { dir, temporary, _claim: claim, nodes, brokers, line, speed, name, backend, settings, token };
+            Self { dir, temporary, ports, demo_url, nodes, brokers, line, speed, name, backend, settings, token };
         if let Some(token) = &site.token {
             let path = site.admin_token();
             files::replace(&path, token, files::PRIVATE).with_context(|| format!("can't write {}", path.display()))?;
@@ -131,7 +140,7 @@ impl Site {
             },
             backend: self.backend.clone(),
             incarnation: 1,
-            site: Default::default(),
+            site: SiteConfig { demo_url: self.demo_url.clone(), ..SiteConfig::default() },
             rules_max: None,
             backup: None,
             raft: RaftConfig::default(),
@@ -151,6 +160,7 @@ impl Site {
         args.extend(["--record".to_owned(), self.record().to_string_lossy().into_owned()]);
         let line = self.line.iter().flat_map(|path| ["--line".to_owned(), path.to_string_lossy().into_owned()]);
         args.extend(line);
+        args.push("--faults-from-stdin".to_owned());
         args
     }
 
@@ -202,13 +212,27 @@ impl Site {
         self.nodes.iter().find(|n| n.id == node).map(|n| format!("http://{}", n.api))
     }
 
-    /// Returns the number of devices in the line.
-    pub fn devices(&self) -> Result<usize> {
+    /// Returns true if the kitchen uses the ports that the README refers to.
+    pub fn has_fixed_ports(&self) -> bool {
+        self.ports.are_fixed()
+    }
+
+    pub fn demo_url(&self) -> Option<&str> {
+        self.demo_url.as_deref()
+    }
+
+    /// Returns the socket for the demo's control API.
+    pub fn control_socket(&self) -> std::io::Result<TcpListener> {
+        self.ports.control.try_clone()
+    }
+
+    /// Returns the simulated devices in the line.
+    pub fn devices(&self) -> Result<Vec<DeviceLine>> {
         let line = match &self.line {
             Some(path) => Line::load(path)?,
             None => Line::built_in(self.name.parse().expect("the name of a demo is a valid ID"), Vec::new()),
         };
-        Ok(line.devices.len())
+        Ok(line.devices)
     }
 
     pub fn dir(&self) -> &Path {

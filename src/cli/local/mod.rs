@@ -6,6 +6,7 @@ pub mod client;
 pub mod files;
 mod guests;
 mod keys;
+mod ports;
 pub mod processes;
 pub mod record;
 mod wishes;
@@ -13,9 +14,11 @@ mod wishes;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use serde_json::Value;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use crate::device::line::DeviceLine;
 use crate::kitchen::limit::Line;
 
 pub use backend::Backend;
@@ -27,6 +30,9 @@ pub use record::Record;
 /// How long to wait for a kitchen to open.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// Interval between messages about missing devices.
+const REMINDER: Duration = Duration::from_secs(15);
+
 /// Waits until all devices are present and up. Returns the line's capacity.
 pub async fn wait_until_open(
     client: &Client,
@@ -36,17 +42,48 @@ pub async fn wait_until_open(
 ) -> Result<Line> {
     let devices = site.devices()?;
     let limit = Instant::now() + OPEN_TIMEOUT;
+    let mut next_reminder = Instant::now() + REMINDER;
     loop {
         if stop.is_cancelled() {
             bail!("stopped");
         }
         processes.check()?;
-        if let Some(line) = client.line_if_up(devices).await {
+        if let Some(line) = client.line_if_up(devices.len()).await {
             return Ok(line);
         }
         if Instant::now() > limit {
-            bail!("the kitchen did not open within {} s", OPEN_TIMEOUT.as_secs());
+            let missing = describe_missing(client.get("/v1/devices").await, &devices);
+            bail!("the kitchen did not open within {} s: it was waiting for {missing}", OPEN_TIMEOUT.as_secs());
+        }
+        if Instant::now() > next_reminder {
+            eprintln!("Still waiting for {}", describe_missing(client.get("/v1/devices").await, &devices));
+            next_reminder = Instant::now() + REMINDER;
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
+/// Names the reason why a kitchen is not open yet. `known` is the kitchen's list of devices, or None if it did not respond.
+fn describe_missing(known: Option<Value>, devices: &[DeviceLine]) -> String {
+    let Some(known) = known else { return "the replicas to elect a leader".to_owned() };
+    let is_up = |id: &&str| known["items"].as_array().into_iter().flatten().any(|d| d["id"] == *id && d["up"] == true);
+    let missing: Vec<&str> = devices.iter().map(|device| device.id.as_str()).filter(|id| !is_up(id)).collect();
+    match missing.is_empty() {
+        true => "an oven, and a robot on each side of it: check the line file".to_owned(),
+        false => format!("{} to connect and become ready", missing.join(", ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn describe_missing_names_absent_and_unready_devices() {
+        let line = crate::device::line::Line::built_in("demo".parse().unwrap(), Vec::new());
+        let ovens: Vec<DeviceLine> = line.devices.into_iter().filter(|d| d.id.as_str().starts_with("oven")).collect();
+        let known = [("oven1", true), ("oven2", false), ("oven4", true)];
+        let known = serde_json::json!({ "items": known.map(|(id, up)| serde_json::json!({ "id": id, "up": up })) });
+        assert_eq!(describe_missing(Some(known), &ovens), "oven2, oven3 to connect and become ready");
     }
 }

@@ -2,9 +2,10 @@
 //! restarted a second later.
 
 use std::collections::BTreeMap;
+use std::io::{PipeWriter, Write};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ use tokio::process::{Child, Command};
 use tokio::time::{Instant, timeout};
 
 use super::files::Site;
+use crate::cli::device::Fault;
 
 /// Delay before a killed controller is restarted.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
@@ -25,6 +27,8 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 pub struct Processes {
     controllers: BTreeMap<u64, Controller>,
     devices: Child,
+    /// Standard input of the devices' process.
+    faults: PipeWriter,
     /// Paths of the configuration and log of each controller.
     configs: BTreeMap<u64, (PathBuf, PathBuf)>,
 }
@@ -43,8 +47,9 @@ impl Processes {
         for (node, (config, log)) in &configs {
             controllers.insert(*node, Controller::Running(controller(config, log)?));
         }
-        let devices = spawn(&site.device_args(), &site.log("devices"))?;
-        Ok(Self { controllers, devices, configs })
+        let (stdin, faults) = std::io::pipe()?;
+        let devices = spawn_with(&site.device_args(), &site.log("devices"), &[], stdin.into())?;
+        Ok(Self { controllers, devices, faults, configs })
     }
 
     /// Returns a controller's process ID, or None if it is not running.
@@ -101,22 +106,39 @@ impl Processes {
         Ok(())
     }
 
+    /// Breaks or repairs a simulated device.
+    pub fn send_fault(&mut self, fault: &Fault) -> Result<()> {
+        writeln!(self.faults, "{}", serde_json::to_string(fault)?).context("the devices are not running")
+    }
+
     /// Restarts killed controllers after `RESTART_DELAY`, including any that the user killed manually.
     pub fn revive(&mut self) -> Result<()> {
+        self.mark_dead(|status| status.signal().is_some())?;
+        self.restart_dead()?;
+        self.check()
+    }
+
+    /// Marks controllers for a restart if they have exited with a status that `is_killed` accepts.
+    pub fn mark_dead(&mut self, is_killed: impl Fn(ExitStatus) -> bool) -> Result<()> {
         for state in self.controllers.values_mut() {
             if let Controller::Running(child) = state
-                && child.try_wait()?.is_some_and(|status| status.signal().is_some())
+                && child.try_wait()?.is_some_and(&is_killed)
             {
                 *state = Controller::Dead { since: Instant::now() };
             }
         }
+        Ok(())
+    }
+
+    /// Restarts the controllers that were killed or marked as dead at least `RESTART_DELAY` ago.
+    pub fn restart_dead(&mut self) -> Result<()> {
         for (node, state) in &mut self.controllers {
             if matches!(state, Controller::Dead { since } if since.elapsed() >= RESTART_DELAY) {
                 let (config, log) = &self.configs[node];
                 *state = Controller::Running(controller(config, log)?);
             }
         }
-        self.check()
+        Ok(())
     }
 
     /// Stops all processes gracefully.
@@ -152,16 +174,12 @@ pub fn use_program(program: PathBuf) {
 }
 
 fn controller(config: &Path, log: &Path) -> Result<Child> {
-    spawn(&["controller".to_owned(), "--config".to_owned(), config.to_string_lossy().into_owned()], log)
+    let args = ["controller".to_owned(), "--config".to_owned(), config.to_string_lossy().into_owned()];
+    spawn_with(&args, log, &[], Stdio::null())
 }
 
-/// Starts this program with the given arguments, and appends its output to a log.
-fn spawn(args: &[String], log: &Path) -> Result<Child> {
-    spawn_with(args, log, &[])
-}
-
-/// Like [`spawn`], with additional environment variables.
-pub(super) fn spawn_with(args: &[String], log: &Path, environment: &[(&str, &str)]) -> Result<Child> {
+/// Starts this program with the given arguments and additional environment variables, and appends its output to a log.
+pub(super) fn spawn_with(args: &[String], log: &Path, environment: &[(&str, &str)], stdin: Stdio) -> Result<Child> {
     let program = match PROGRAM.get() {
         Some(program) => program.clone(),
         None => std::env::current_exe().context("can't find the path of this program")?,
@@ -170,6 +188,6 @@ pub(super) fn spawn_with(args: &[String], log: &Path, environment: &[(&str, &str
     let log_file = || open().with_context(|| format!("log {}", log.display()));
     let mut command = Command::new(program);
     command.envs(environment.iter().copied());
-    command.args(args).stdin(Stdio::null()).stdout(log_file()?).stderr(log_file()?).kill_on_drop(true);
+    command.args(args).stdin(stdin).stdout(log_file()?).stderr(log_file()?).kill_on_drop(true);
     command.spawn().with_context(|| format!("can't start brigade {}", args[0]))
 }

@@ -1,6 +1,8 @@
 //! Reads the simulated devices' record of physical events and computes statistics from it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{Read, Seek, SeekFrom};
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -23,6 +25,17 @@ impl Record {
         Self(text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect())
     }
 
+    /// Appends the facts about pizzas that follow byte `offset` of the file. Returns the offset for the next call.
+    pub fn read_more(&mut self, path: &Path, offset: u64) -> std::io::Result<u64> {
+        let (mut file, mut bytes) = (File::open(path)?, Vec::new());
+        file.seek(SeekFrom::Start(offset))?;
+        file.read_to_end(&mut bytes)?;
+        bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1));
+        // Most facts are about leases, which a demo renews for as long as it runs.
+        self.0.extend(Self::of(&String::from_utf8_lossy(&bytes)).0.into_iter().filter(|fact| fact.pizza.is_some()));
+        Ok(offset + bytes.len() as u64)
+    }
+
     fn pizzas(&self, event: &str) -> impl Iterator<Item = (PizzaId, u64)> {
         let named = move |f: &DeviceFact| Some((f.pizza.as_deref()?.parse().ok()?, f.t_ms));
         self.0.iter().filter(move |f| f.event == event).filter_map(named)
@@ -30,7 +43,12 @@ impl Record {
 
     /// Counts how often each item was packed, by order number and item. Ignores pizzas that burnt, fell or were rejected.
     pub fn delivered(&self) -> BTreeMap<(u64, u16), usize> {
-        let unfit = self.unfit();
+        self.delivered_except(&BTreeSet::new())
+    }
+
+    /// Like [`Record::delivered`], but also ignores the pizzas in `binned`, which people threw away unseen by the devices.
+    pub fn delivered_except(&self, binned: &BTreeSet<PizzaId>) -> BTreeMap<(u64, u16), usize> {
+        let unfit = &self.unfit() | binned;
         let mut items: BTreeMap<(u64, u16), usize> = BTreeMap::new();
         for (pizza, _) in self.pizzas("packed") {
             *items.entry((pizza.order, pizza.item)).or_default() += usize::from(!unfit.contains(&pizza));
@@ -56,6 +74,11 @@ impl Record {
 
     /// Counts the attempts with more than one recorded start, and the items that were delivered more than once.
     pub fn made_twice(&self) -> usize {
+        self.made_twice_except(&BTreeSet::new())
+    }
+
+    /// Like [`Record::made_twice`], but the pizzas in `binned` do not count as delivered.
+    pub fn made_twice_except(&self, binned: &BTreeSet<PizzaId>) -> usize {
         let mut starts: BTreeMap<(&str, u32), usize> = BTreeMap::new();
         for fact in self.0.iter().filter(|f| f.event == "started") {
             if let (Some(task), Some(att)) = (&fact.task, fact.att) {
@@ -63,7 +86,7 @@ impl Record {
             }
         }
         let doubled = starts.values().filter(|n| **n > 1).count();
-        doubled + self.delivered().values().filter(|n| **n > 1).count()
+        doubled + self.delivered_except(binned).values().filter(|n| **n > 1).count()
     }
 
     /// Counts how often a device tried to put something in an occupied place. The simulated world prevents the collision, and the action
@@ -118,6 +141,16 @@ mod tests {
         let orderly = [fact("placed", ""), fact("failed", "JAMMED"), fact("refused", "BLOCKED")].join("\n");
         assert_eq!(Record::of(&orderly).collisions(), 0);
         assert_eq!(Record::of(&[orderly, fact("failed", "BLOCKED")].join("\n")).collisions(), 1);
+    }
+
+    #[test]
+    fn read_more_reads_each_line_once_even_if_it_was_incomplete() {
+        let (file, mut record) = (tempfile::NamedTempFile::new().unwrap(), Record::default());
+        std::fs::write(&file, RECORD).unwrap();
+        let offset = record.read_more(file.path(), 0).unwrap();
+        std::fs::write(&file, format!("{RECORD}nt\",\"pizza\":\"1.2.0\"}}\n")).unwrap();
+        record.read_more(file.path(), offset).unwrap();
+        assert_eq!((record.burnt(), record.pizzas("packed").count()), (2, 2));
     }
 
     #[test]
