@@ -85,14 +85,14 @@ fn tokens_can_be_added_listed_used_and_revoked() {
     let listed = ctl(&kitchen, admin.as_deref(), &["tokens", "list"]).stdout;
     assert!(listed.contains("ann") && listed.contains("operator") && !listed.contains(&token), "{listed}");
     // The actor in the event log is the token's name, followed by the name that the client claims.
-    let cancelled = ctl(&kitchen, Some(&token), &["orders", "cancel", "t7"]);
+    let cancelled = ctl(&kitchen, Some(&token), &["orders", "cancel", "t7", "--yes"]);
     assert!(cancelled.stdout.contains("cancelled by ann: ctl"), "{}", cancelled.stdout);
     let events = ctl(&kitchen, Some(&token), &["events"]).stdout;
     assert!(events.contains("token_added") && events.contains("by admin"), "{events}");
-    assert_eq!(ctl(&kitchen, admin.as_deref(), &["tokens", "revoke", "ann"]).code(), 0);
+    assert_eq!(ctl(&kitchen, admin.as_deref(), &["tokens", "revoke", "ann", "--yes"]).code(), 0);
     assert_eq!(ctl(&kitchen, Some(&token), &["status"]).code(), 1);
     let last = kitchen.get("/v1/tokens").body["items"][0]["id"].as_str().expect("there is a token").to_owned();
-    let refused = ctl(&kitchen, admin.as_deref(), &["tokens", "revoke", &last]);
+    let refused = ctl(&kitchen, admin.as_deref(), &["tokens", "revoke", &last, "--yes"]);
     assert!(refused.code() == 1 && refused.stderr.contains("add another one first"), "{}", refused.stderr);
 }
 

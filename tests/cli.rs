@@ -222,6 +222,31 @@ fn exit_code_distinguishes_refusal_usage_error_and_unreachable_api() {
 }
 
 #[test]
+fn destructive_commands_without_terminal_need_yes() {
+    let commands = [
+        "orders cancel a",
+        "orders cancel-pizza 1.0.0",
+        "orders remake 1.0.0 --reason burnt",
+        "devices retire a",
+        "recipes remove a",
+        "ingredients forget a",
+        "tokens revoke a",
+        "webhooks remove a",
+        "cluster leave --node 2",
+        "cluster replace --node 2 --with 4 --peer a:1 --node-api a:2",
+    ];
+    // Exit code 3 shows that a command has tried to send its request.
+    let nobody = free_address();
+    for command in commands {
+        let refused = ctl(&nobody, &command.split(' ').collect::<Vec<_>>());
+        assert!(refused.code() == 2 && refused.stderr.contains("add --yes"), "{command}: {}", refused.stderr);
+    }
+    for words in [&["orders", "cancel", "a", "--yes"][..], &["devices", "heat-off", "oven1"], &["hold"]] {
+        assert_eq!(ctl(&nobody, words).code(), 3, "{words:?}");
+    }
+}
+
+#[test]
 fn health_exit_code_distinguishes_readiness_from_liveness() {
     let kitchen = Kitchen::open();
     let health = |words: &[&str]| run(brigade(&[&["health"], words].concat()));

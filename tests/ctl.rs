@@ -97,7 +97,7 @@ fn debug_bundle_covers_every_replica_and_contains_no_secrets() {
     let ask = |api: &str, words: &[&str]| ctl(api, &[&["--token-file", &path("token")], words].concat());
     // Include a token in a reason, as an operator might do by mistake.
     ask(&kitchen.api(), &["orders", "place", "--recipe", "margherita", "--id", "table-7"]);
-    ask(&kitchen.api(), &["orders", "cancel", "table-7", "--reason", &format!("oops {token}")]);
+    ask(&kitchen.api(), &["orders", "cancel", "table-7", "--yes", "--reason", &format!("oops {token}")]);
     let dead = format!("http://{}", free_address());
     let (archive, config) = (path("bundle.tar.gz"), path("node.toml"));
     let made = ask(&format!("{},{dead}", kitchen.api()), &["debug-bundle", "--out", &archive, "--config", &config]);

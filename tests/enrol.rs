@@ -96,7 +96,7 @@ impl Site {
     }
 
     fn unenrol(&self, id: &str) -> Ended {
-        self.ctl(&["devices", "unenrol", id, "--dir", &self.path("mosquitto")])
+        self.ctl(&["devices", "unenrol", id, "--yes", "--dir", &self.path("mosquitto")])
     }
 
     fn device_file(&self, id: &str) -> String {

@@ -230,6 +230,7 @@ fn interrupted_replacement_of_wiped_node_can_be_retried() {
     let args = [
         "cluster",
         "replace",
+        "--yes",
         "--node",
         &old,
         "--with",
@@ -266,7 +267,7 @@ fn interrupted_replacement_of_wiped_node_can_be_retried() {
     wait_for("a refusal that lists the missing node", || {
         // Leadership can change on a busy machine, so try to remove whichever remaining node is not in charge.
         let removed = if site.in_charge()? == 4 { leader } else { 4 };
-        let refused = site.ctl(&["cluster", "leave", "--node", &removed.to_string()]);
+        let refused = site.ctl(&["cluster", "leave", "--yes", "--node", &removed.to_string()]);
         assert_ne!(refused.code(), 0, "{}", refused.stdout);
         refused.stderr.contains(&format!("[{other}] can't be reached")).then_some(())
     });

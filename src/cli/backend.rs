@@ -10,7 +10,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use super::ctl::tokens;
+use super::ctl::{Confirm, tokens};
 use crate::backend::api::Tokens;
 use crate::backend::store::{AuditEntry, Holder, Mode, Registration, Role};
 use crate::backend::{Backend, NewToken, Options, check_new_id, contains_password};
@@ -63,6 +63,8 @@ enum Command {
     Revoke {
         /// Token ID, as shown by `tokens`
         id: protocol::Id,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Register a kitchen or renew its token, and print the token
     ///
@@ -99,7 +101,7 @@ pub async fn run(args: Args) -> ExitCode {
         None => serve_until_stopped(options).await,
         Some(Command::Token { role, name, expires_in }) => print_token(options, role, name, expires_in).await,
         Some(Command::Tokens) => list_tokens(options).await,
-        Some(Command::Revoke { id }) => revoke_token(options, id).await,
+        Some(Command::Revoke { id, confirm }) => revoke_token(options, id, &confirm).await,
         Some(Command::Register { kitchen, token_file }) => register(options, kitchen, token_file.as_deref()).await,
     };
     super::exit_code(result)
@@ -183,7 +185,8 @@ async fn list_tokens(options: Options) -> Result<()> {
     Ok(())
 }
 
-async fn revoke_token(options: Options, id: protocol::Id) -> Result<()> {
+async fn revoke_token(options: Options, id: protocol::Id, confirm: &Confirm) -> Result<()> {
+    confirm.ask(&format!("revoke token {id} permanently"))?;
     let entry = AuditEntry::of_command("revoke_token", format!("tokens/{id}"));
     let row = open(options).await?.revoke_token(&id, entry).await?;
     println!("Revoked token {id}, owned by {}", row.holder);

@@ -29,9 +29,9 @@ fn token_revoked_by_command_is_rejected_by_running_backend() {
     let list = run_backend(dir.path(), &["tokens"]).stdout;
     let row: Vec<&str> = list.lines().nth(1).unwrap().split_whitespace().collect();
     assert!(row[1] == "ann" && row[4] > row[3] && !list.contains(token.trim()), "{list}");
-    assert_eq!(run_backend(dir.path(), &["revoke", row[0]]).code(), 0);
+    assert_eq!(run_backend(dir.path(), &["revoke", row[0], "--yes"]).code(), 0);
     assert_ne!(ctl(&["tokens", "list"]).code(), 0);
-    assert_eq!(run_backend(dir.path(), &["revoke", row[0]]).code(), 1);
+    assert_eq!(run_backend(dir.path(), &["revoke", row[0], "--yes"]).code(), 1);
 }
 
 #[test]

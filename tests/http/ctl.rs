@@ -31,7 +31,7 @@ async fn order_can_be_placed_listed_shown_and_cancelled() {
     assert!(listed.lines().nth(1).unwrap().starts_with("t7"), "{listed}");
     let shown = ctl(&api, &["orders", "show", "t7"]).await.unwrap();
     assert!(shown.contains("QUEUED"), "{shown}");
-    let cancelled = ctl(&api, &["--json", "orders", "cancel", "t7", "--reason", "guest left"]).await.unwrap();
+    let cancelled = ctl(&api, &["--json", "orders", "cancel", "t7", "--yes", "--reason", "guest left"]).await.unwrap();
     let cancelled: Value = serde_json::from_str(&cancelled).unwrap();
     assert_eq!((&cancelled["status"], &cancelled["reason"]), (&"CANCELLED".into(), &"guest left".into()));
     // Without `--id`, each command uses a new random ID, so this creates two orders.
@@ -52,7 +52,7 @@ async fn audit_log_shows_actor_and_reason() {
         let words = ["orders", "place", "--recipe", "diavola", "--id", id, "--actor", "ann", "--reason", "by phone"];
         ctl(&api, &words).await.unwrap();
     }
-    ctl(&api, &["orders", "cancel", "a"]).await.unwrap();
+    ctl(&api, &["orders", "cancel", "a", "--yes"]).await.unwrap();
     let shown = ctl(&api, &["audit", "--limit", "3"]).await.unwrap();
     let rows: Vec<Vec<&str>> = shown.lines().map(|line| line.split_whitespace().skip(1).collect()).collect();
     assert_eq!(rows[0][..2], ["ACTOR", "ROLE"], "{shown}");

@@ -71,7 +71,7 @@ async fn old_objects_with_dot_ids_can_be_removed() {
         kitchen.members[&1].node.propose(command, Some(Epoch(0))).await.unwrap();
     }
     for [object, action] in [["tokens", "revoke"], ["orders", "cancel"], ["devices", "retire"]] {
-        ctl(&kitchen.url(1, ""), &[object, action, ".."]).await.unwrap();
+        ctl(&kitchen.url(1, ""), &[object, action, "..", "--yes"]).await.unwrap();
     }
     assert_eq!(kitchen.get("/v1/tokens").await.expect(StatusCode::OK)["items"], json!([]));
     assert_eq!(kitchen.get("/v1/orders").await.expect(StatusCode::OK)["items"][0]["status"], "CANCELLED");

@@ -109,13 +109,13 @@ async fn menu_and_orders_follow_marks_stock_and_removal() {
     run_ctl(&kitchen, "menu available recipe dish").await;
     run_ctl(&kitchen, "ingredients count cheese 120").await;
     assert!(run_ctl(&kitchen, "menu show").await.contains("large (sold out)"));
-    run_ctl(&kitchen, "recipes remove dish").await;
+    run_ctl(&kitchen, "recipes remove dish --yes").await;
     order().await.problem(422, "unknown-recipe");
     kitchen.put("/v1/recipes/dish", build_dish()).await.expect(StatusCode::CREATED);
     order().await.expect(StatusCode::CREATED);
     assert_eq!(kitchen.get("/v1/ingredients").await.expect(StatusCode::OK)["items"][0]["reserved"], 100);
     assert_eq!(kitchen.get("/v1/menu").await.expect(StatusCode::OK)["items"][0]["sold_out"]["id"], "cheese");
-    run_ctl(&kitchen, "ingredients forget cheese").await;
+    run_ctl(&kitchen, "ingredients forget cheese --yes").await;
     assert!(!run_ctl(&kitchen, "menu show").await.contains("sold out"));
 }
 

@@ -86,9 +86,9 @@ async fn ctl_changes_order_until_last_pizza_is_cancelled() {
         run(&format!("place --id a --guest Ann --ready-at {} --recipe funghi", in_days(1))).await["number"].take();
     assert_eq!(run("add a --recipe diavola").await["items"], json!(["funghi", "diavola"]));
     assert_eq!(run("change a --recipe marinara diavola").await["items"], json!(["diavola", "marinara"]));
-    assert_eq!(run(&format!("cancel-pizza {number}.1.0")).await["items"], json!(["marinara"]));
+    assert_eq!(run(&format!("cancel-pizza --yes {number}.1.0")).await["items"], json!(["marinara"]));
     assert_eq!(kitchen.get(&format!("/v1/pizzas/{number}.0.0")).await.expect(StatusCode::OK)["recipe"], "funghi");
-    assert_eq!(run(&format!("cancel-pizza {number}.2.0")).await["status"], "CANCELLED");
+    assert_eq!(run(&format!("cancel-pizza --yes {number}.2.0")).await["status"], "CANCELLED");
     let audit = kitchen.get("/v1/audit?limit=1").await.expect(StatusCode::OK);
     assert_eq!([&audit["items"][0]["action"], &audit["items"][0]["object"]], ["cancel_pizza", "orders/a"]);
 }

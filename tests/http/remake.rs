@@ -104,7 +104,7 @@ async fn bad_pizza_can_be_remade_from_command_line() {
     let bad = start_pizza(&kitchen).await;
     let pizza = bad.rsplit('/').next().unwrap();
     let api = &kitchen.members[&1].api;
-    let shown = crate::ctl::ctl(api, &["orders", "remake", pizza, "--reason", "fell down"]).await.unwrap();
+    let shown = crate::ctl::ctl(api, &["orders", "remake", pizza, "--yes", "--reason", "fell down"]).await.unwrap();
     assert!(shown.starts_with("PIZZA") && shown.contains(".0.1"), "{shown}");
     let bad = kitchen.get(&bad).await.expect(StatusCode::OK);
     assert_eq!(bad["word"], json!({ "actor": "ctl", "reason": "fell down" }));

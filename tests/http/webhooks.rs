@@ -126,7 +126,7 @@ async fn leader_killed_between_commit_and_webhook_loses_nothing() {
     let orders = ["o1", "o2", "o3"];
     for order in orders {
         insist(&apis, &format!("orders place --recipe margherita --id {order}"), "").await;
-        insist(&apis, &format!("orders cancel {order}"), "").await;
+        insist(&apis, &format!("orders cancel {order} --yes"), "").await;
     }
     // For each order, one message is now in flight. The other is committed, but has never been sent.
     receiver.wait_until(|all| orders.iter().all(|order| list_statuses(all, order) == ["ACCEPTED"])).await;

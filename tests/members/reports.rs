@@ -74,7 +74,7 @@ fn used_id_is_refused_even_by_later_members() {
     site.wait_for_contact_with_node_3();
     site.kill(3);
     site.assert_join_is_refused(3, "node 3 is already a member", 4);
-    wait_for("node 3 to leave", || (site.ctl(&["cluster", "leave", "--node", "3"]).code() == 0).then_some(()));
+    wait_for("node 3 to leave", || (site.ctl(&["cluster", "leave", "--yes", "--node", "3"]).code() == 0).then_some(()));
     site.assert_join_is_refused(3, "node 3 was a member", 4);
     site.addresses.insert(4, Addresses { peer: free_address(), api: free_address() });
     site.start(4, &[1, 2, 4]);

@@ -153,7 +153,7 @@ impl Damaged {
         let (peer, api) = (self.kitchen.nodes[&new].peer.clone(), self.kitchen.nodes[&new].api.clone());
         let (old_id, new_id) = (old.to_string(), new.to_string());
         let who = ["--node", &old_id, "--with", &new_id, "--peer", &peer, "--node-api", &api];
-        self.ctl(&[&["cluster", "replace"], &who[..]].concat());
+        self.ctl(&[&["cluster", "replace", "--yes"], &who[..]].concat());
         self.kitchen.nodes.remove(&old);
         let all: Vec<u64> = self.kitchen.nodes.keys().copied().collect();
         self.kitchen.wait_until_ready(&all);

@@ -11,7 +11,7 @@ fn retired_device_works_again_after_adoption() {
     kitchen.wait_for_field(X1, "state", "IDLE");
     kitchen.ctl(&["devices", "hold", "x1"]);
     kitchen.wait_for_field(X1, "condition", "HELD");
-    kitchen.ctl(&["devices", "retire", "x1"]);
+    kitchen.ctl(&["devices", "retire", "x1", "--yes"]);
     assert!(kitchen.post("/v1/devices/x1/resume", "{}").body.to_string().contains("adopt it first"));
     kitchen.ctl(&["devices", "adopt", "x1"]);
     kitchen.wait_for_field(X1, "state", "IDLE");
@@ -25,7 +25,7 @@ fn device_of_another_kind_takes_retired_id_only_after_adoption() {
     drop(oven);
     let _camera = kitchen.start_device("camera", "");
     wait_for("the refusal", || kitchen.log_text().contains("retire it first").then_some(()));
-    kitchen.ctl(&["devices", "retire", "x1"]);
+    kitchen.ctl(&["devices", "retire", "x1", "--yes"]);
     kitchen.wait_for_field(X1, "kind", "camera");
     assert_eq!(kitchen.get(X1).body["state"], "RETIRED");
     kitchen.ctl(&["devices", "adopt", "x1"]);

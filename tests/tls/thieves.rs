@@ -44,7 +44,8 @@ pub fn load_replica(site: &Path, node: u64) -> Node {
 }
 
 fn revoke(site: &Path, node: &str) {
-    let ended = run(brigade(&["certs", "revoke", "--node", node, "--dir", &site.join("certs").to_string_lossy()]));
+    let ended =
+        run(brigade(&["certs", "revoke", "--yes", "--node", node, "--dir", &site.join("certs").to_string_lossy()]));
     assert_eq!(ended.code(), 0, "{}", ended.stderr);
 }
 

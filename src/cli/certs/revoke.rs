@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 
+use crate::cli::ctl::Confirm;
 use crate::kitchen::NodeId;
 use crate::secret;
 use crate::tls::authority::{Authority, Summary, write};
@@ -23,12 +24,15 @@ pub struct Revoke {
     /// Output directory of `brigade certs issue`
     #[arg(long, value_name = "DIR", default_value = "certs")]
     dir: PathBuf,
+    #[command(flatten)]
+    confirm: Confirm,
 }
 
 impl Revoke {
     pub fn run(&self) -> Result<()> {
         let (dir, own) = (&self.dir, self.dir.join(format!("node-{}", self.node)));
         ensure!(own.join(PEER).exists(), "{} does not exist: check --node and --dir", own.join(PEER).display());
+        self.confirm.ask(&format!("revoke the peer certificates of node {} permanently", self.node))?;
         let authority = Authority::load(&dir.join(PEERS_CA), &dir.join(PEERS_CA_KEY))?;
         let current = Summary::read(&own.join(PEER))?;
         let mut serials = Revocations::load(dir)?.list_serials();

@@ -6,6 +6,7 @@ use clap::{Subcommand, ValueEnum};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::confirm::Confirm;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, text};
 
@@ -38,6 +39,8 @@ pub enum Cluster {
         /// Node ID of the replica to remove.
         #[arg(long)]
         node: u64,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Replace a dead, wiped or failing replica.
     ///
@@ -56,6 +59,8 @@ pub enum Cluster {
         /// Client API address of the new replica (host:port).
         #[arg(long)]
         node_api: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Change the addresses of a running replica, even without a majority.
     ///
@@ -109,7 +114,8 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
             let answer = repeat_until_caught_up(session, "/v1/cluster/join", body, node).await?;
             session.print(out, &answer, show)
         }
-        Cluster::Replace { node, with, peer, node_api } => {
+        Cluster::Replace { node, with, peer, node_api, confirm } => {
+            confirm.ask(&format!("replace node {node} with node {with} permanently"))?;
             let body = json!({ "node": node, "with": with, "peer": peer, "api": node_api });
             let answer = repeat_until_caught_up(session, "/v1/cluster/replace", body, with).await?;
             session.print(out, &answer, show)
@@ -119,7 +125,8 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
             let answer = session.client.send(Method::POST, "/v1/cluster/address", body).await?;
             session.print(out, &answer, show)
         }
-        Cluster::Leave { node } => {
+        Cluster::Leave { node, confirm } => {
+            confirm.ask(&format!("remove node {node} permanently"))?;
             let answer = session.client.send(Method::POST, "/v1/cluster/leave", json!({ "node": node })).await?;
             session.print(out, &answer, show)
         }

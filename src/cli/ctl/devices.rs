@@ -4,6 +4,7 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::confirm::Confirm;
 use super::enrol;
 use super::orders::escape;
 use super::table::{pairs, table};
@@ -60,6 +61,8 @@ pub enum Devices {
         id: String,
         #[command(flatten)]
         owners: holds::Override,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Switch off an oven, and discard and remake its pizzas.
     HeatOff {
@@ -91,7 +94,10 @@ pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<()
         Devices::Resume { id, owners } => (id, "resume", owners.to_body()),
         Devices::Maintenance { id } => (id, "maintenance", json!({})),
         Devices::Release { id } => (id, "release", json!({})),
-        Devices::Retire { id, owners } => (id, "retire", owners.to_body()),
+        Devices::Retire { id, owners, confirm } => {
+            confirm.ask(&format!("retire {id}, and remake any pizzas that it holds"))?;
+            (id, "retire", owners.to_body())
+        }
         Devices::HeatOff { id } => (id, "heat-off", json!({})),
         Devices::Enrol(what) => return enrol::enrol(session, &what, out),
         Devices::Unenrol(what) => return enrol::unenrol(session, &what, out),

@@ -24,6 +24,12 @@ pub enum Failure {
     /// The command needs a reason for the audit log.
     #[error("this command requires a reason for the audit log: add --reason TEXT")]
     NoReason,
+    /// The command can't be undone, and there is no terminal to ask for confirmation.
+    #[error("this command will {effect}. To confirm, add --yes")]
+    Unconfirmed { effect: String },
+    /// The user did not confirm the command.
+    #[error("nothing was changed. To confirm, answer y or add --yes")]
+    Declined,
     /// No replica responded.
     #[error(
         "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL\nIf all replicas are down, empty the ovens by hand."
@@ -99,13 +105,14 @@ impl Failure {
         matches!(self, Self::Refused(refused) if matches!(refused.word.as_str(), "no-quorum" | "no-leader"))
     }
 
-    /// Returns the exit code: 2 for a missing reason (as for other invalid arguments), 3 if no replica was reached, and 1 otherwise.
+    /// Returns the exit code: 2 for a missing reason or --yes (as for other invalid arguments), 3 if no replica was reached, and 1 otherwise.
     pub fn exit_code(&self) -> u8 {
         match self {
-            Self::NoReason => 2,
+            Self::NoReason | Self::Unconfirmed { .. } => 2,
             Self::Unreachable { .. } => 3,
             Self::Refused(_)
             | Self::Unknown { .. }
+            | Self::Declined
             | Self::Foreign { .. }
             | Self::Authority(_)
             | Self::TokenFile { .. }

@@ -4,6 +4,7 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::table;
 use super::{Failure, Out, Session, items, span, text};
@@ -36,6 +37,8 @@ pub enum Ingredients {
     Forget {
         /// Ingredient ID.
         ingredient: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
 }
 
@@ -49,7 +52,10 @@ pub async fn run(session: &Session, action: Ingredients, out: Out<'_>) -> Result
         Ingredients::Count { ingredient, level, low } => {
             (Method::POST, ingredient, "count", json!({ "level": level, "low": low }))
         }
-        Ingredients::Forget { ingredient } => (Method::DELETE, ingredient, "count", json!({})),
+        Ingredients::Forget { ingredient, confirm } => {
+            confirm.ask(&format!("delete the counted stock of {ingredient}"))?;
+            (Method::DELETE, ingredient, "count", json!({}))
+        }
     };
     let answer = session.client.send(method, &format!("/v1/ingredients/{}/{leaf}", escape(&ingredient)), body).await?;
     session.print(out, &answer, list)

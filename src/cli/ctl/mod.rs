@@ -12,6 +12,7 @@ mod bundle;
 mod certs;
 mod client;
 mod cluster;
+mod confirm;
 mod devices;
 mod drain;
 mod enrol;
@@ -36,6 +37,7 @@ pub(super) mod tokens;
 mod top;
 mod webhooks;
 
+pub(super) use confirm::Confirm;
 pub(super) use enrol::{passwords::Passwords, rules::rules as broker_rules};
 
 use std::io::{self, Write};

@@ -4,6 +4,7 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::confirm::Confirm;
 use super::item::parse_item;
 use super::orders::{escape, path};
 use super::{Failure, Session};
@@ -19,6 +20,8 @@ pub enum Change {
     CancelPizza {
         /// Pizza ID, as shown by `orders show`, such as 17.2.0.
         pizza: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Undo `collect` within 10 minutes.
     Uncollect {
@@ -47,7 +50,8 @@ pub async fn send(session: &Session, change: Change) -> Result<Value, Failure> {
         Change::Replace(Items { id, recipes }) => {
             (Method::PUT, format!("{}/items", path(&id)), json!({ "items": recipes }))
         }
-        Change::CancelPizza { pizza } => {
+        Change::CancelPizza { pizza, confirm } => {
+            confirm.ask(&format!("cancel pizza {pizza}, and throw it away if it has been started"))?;
             (Method::POST, format!("/v1/pizzas/{}/cancellation", escape(&pizza)), json!({}))
         }
         Change::Uncollect { id } => (Method::POST, format!("{}/collection/undo", path(&id)), json!({})),

@@ -4,6 +4,7 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::confirm::Confirm;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
 
@@ -56,6 +57,8 @@ pub enum Orders {
     Cancel {
         /// Order ID.
         id: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Mark an order as collected.
     Collect {
@@ -66,6 +69,8 @@ pub enum Orders {
     Remake {
         /// Pizza ID, as shown by `orders show`, such as 17.2.0.
         pizza: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
 }
 
@@ -126,7 +131,8 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             let order = super::order_changes::send(session, change).await?;
             session.print(out, &order, describe)
         }
-        Orders::Cancel { id } => {
+        Orders::Cancel { id, confirm } => {
+            confirm.ask(&format!("cancel order {id}, and throw away any pizzas that have been started"))?;
             let path = format!("{}/cancellation", path(&id));
             let order = session.client.send(Method::POST, &path, json!({})).await?;
             session.print(out, &order, describe)
@@ -136,11 +142,12 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             let order = session.client.send(Method::POST, &path, json!({})).await?;
             session.print(out, &order, describe)
         }
-        Orders::Remake { pizza } => {
+        Orders::Remake { pizza, confirm } => {
             let (actor, reason) = (session.said.actor(), &session.said.reason);
             if reason.trim().is_empty() {
                 return Err(Failure::NoReason);
             }
+            confirm.ask(&format!("throw away pizza {pizza}, and make it again"))?;
             let path = format!("/v1/pizzas/{}/remake", escape(&pizza));
             let body = json!({ "reason": reason, "actor": actor });
             let remade = session.client.send(Method::POST, &path, body).await?;

@@ -7,6 +7,7 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::Value;
 
+use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
@@ -31,6 +32,8 @@ pub enum Recipes {
     Remove {
         /// Recipe ID.
         id: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
 }
 
@@ -55,7 +58,8 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
             let answer = session.client.get(&path(&id)).await?;
             session.print(out, &answer, describe)
         }
-        Recipes::Remove { id } => {
+        Recipes::Remove { id, confirm } => {
+            confirm.ask(&format!("take recipe {id} off the menu"))?;
             let answer = session.client.send(Method::DELETE, &path(&id), serde_json::json!({})).await?;
             session.print(out, &answer, super::menu::describe)
         }

@@ -4,6 +4,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, text};
@@ -20,6 +21,8 @@ pub enum Tokens {
     Revoke {
         /// Token ID, as shown by `list`.
         id: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
 }
 
@@ -82,7 +85,8 @@ pub(super) async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Resu
             let answer = session.client.send_with_key(Method::POST, "/v1/tokens", body, &id).await?;
             session.print(out, &answer, added)
         }
-        Tokens::Revoke { id } => {
+        Tokens::Revoke { id, confirm } => {
+            confirm.ask(&format!("revoke token {id} permanently"))?;
             let path = format!("/v1/tokens/{}", escape(&id));
             let answer = session.client.send(Method::DELETE, &path, json!({})).await?;
             session

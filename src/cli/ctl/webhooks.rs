@@ -4,6 +4,7 @@ use clap::{Args, Subcommand};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::table;
 use super::{Failure, Out, Session, items, span, text};
@@ -29,6 +30,8 @@ pub enum Webhooks {
     Remove {
         /// Webhook ID.
         id: String,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Show the delivery log, newest first.
     Deliveries(Deliveries),
@@ -64,7 +67,8 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
             let body = json!({ "url": url, "shop": shop, "rotate_secret": rotate_secret });
             session.print(out, &client.send(Method::PUT, &path(&id), body).await?, format_stored)
         }
-        Webhooks::Remove { id } => {
+        Webhooks::Remove { id, confirm } => {
+            confirm.ask(&format!("remove webhook {id} and its pending messages"))?;
             let answer = client.send(Method::DELETE, &path(&id), json!({})).await?;
             session.print(out, &answer, |_| format!("Removed webhook {id}\n"))
         }

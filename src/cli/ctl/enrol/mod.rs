@@ -72,6 +72,8 @@ pub struct Unenrol {
     /// Directory containing the files written by `enrol`.
     #[arg(long, value_name = "DIR", default_value = "mosquitto")]
     dir: PathBuf,
+    #[command(flatten)]
+    confirm: super::Confirm,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -148,6 +150,7 @@ pub fn unenrol(session: &Session, unenrol: &Unenrol, out: Out<'_>) -> Result<(),
     if !passwords.has(id) {
         return Err(Failure::Enrol(format!("{} has no password for {id}: nothing was changed", path.display())));
     }
+    unenrol.confirm.ask(&format!("delete the password and key of {id}"))?;
     passwords.remove(id);
     passwords.write(&path).map_err(at(&path))?;
     let folder = firmware::folder(&unenrol.dir, id);
