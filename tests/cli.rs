@@ -181,7 +181,7 @@ fn read_only_commands_print_tables_and_json() {
         (&["status"], &["NORMAL", "node 1", "prep 2/2"]),
         (&["orders", "list", "--status", "all"], &["ORDER", "STATUS", "READY"]),
         (&["orders", "show", "a"], &["margherita", "PACKED", "OUTCOME", "robot"]),
-        (&["quote", "--recipe", "margherita"], &["median", "ready in", "pizzas ahead"]),
+        (&["quote", "margherita"], &["median", "ready in", "pizzas ahead"]),
         (&["explain"], &["REASON", "oven4", "robot"]),
         (&["explain", "oven1"], &["oven1", "nothing-waits"]),
         (&["devices", "list"], &["DEVICE", "oven4", "IDLE"]),

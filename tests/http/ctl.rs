@@ -113,3 +113,44 @@ fn dead_url() -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     format!("http://{}", listener.local_addr().unwrap())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn noun_without_verb_lists() {
+    let kitchen = Kitchen::open(1).await;
+    kitchen.order("t7").await;
+    let lists = [
+        ("orders", "t7"),
+        ("devices", "DEVICE"),
+        ("menu", "SIZES"),
+        ("ingredients", "INGREDIENT"),
+        ("recipes", "WINDOW"),
+        ("settings", "failures_max"),
+        ("incidents", "QUESTION"),
+        ("food-safety", "hash"),
+        ("cluster", "NODE"),
+        ("tokens", "TOKEN"),
+        ("webhooks", "WEBHOOK"),
+    ];
+    for (noun, expected) in lists {
+        let listed = ctl(&kitchen.members[&1].api, &[noun]).await.unwrap();
+        assert!(listed.contains(expected), "{noun}: {listed}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn explain_accepts_ids_of_open_and_closed_orders_and_pizzas() {
+    let kitchen = Kitchen::open(1).await;
+    let run = async |line: &str| ctl(&kitchen.members[&1].api, &line.split(' ').collect::<Vec<_>>()).await;
+    let order: Value = serde_json::from_str(&run("orders place funghi diavola --id t7 --json").await.unwrap()).unwrap();
+    let pizzas = [0, 1].map(|n| order["pizzas"][n]["id"].as_str().unwrap());
+    let list_ids = |table: String| -> Vec<String> {
+        table.lines().skip(1).map(|line| line.split(' ').next().unwrap().to_owned()).collect()
+    };
+    assert_eq!(list_ids(run("explain t7").await.unwrap()), ["t7", pizzas[0], pizzas[1]]);
+    run("orders cancel t7 --yes").await.unwrap();
+    assert!(run("explain t7").await.unwrap().contains("the order is CANCELLED"));
+    assert!(run(&format!("explain {}", pizzas[0])).await.unwrap().contains("the pizza of order t7"));
+    for id in ["nobody", "999.0.0", "../orders"] {
+        assert!(matches!(run(&format!("explain {id}")).await, Err(Failure::UnknownId { .. })), "{id}");
+    }
+}

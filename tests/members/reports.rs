@@ -48,9 +48,10 @@ fn dead_replica_is_logged_once_and_leaves_no_tolerance() {
     wait_for("the follower to admit that it does not know", || {
         let follower = 3 - site.in_charge()?;
         assert_ne!(site.get(follower, "/v1/cluster")["tolerates"], 1);
-        let shown =
-            run(brigade(&["ctl", "--api", &format!("http://{}", site.addresses[&follower].api), "cluster", "status"]));
-        shown.stdout.contains("unknown: ask the leader").then_some(())
+        let api = &site.addresses[&follower].api;
+        let show = |words: &[&str]| run(brigade(&[&["ctl", "--api", api, "cluster"], words].concat())).stdout;
+        let is_honest = show(&["status", "--local"]).contains("unknown: ask the leader");
+        (is_honest && show(&[]).contains("the loss of 0 more voters")).then_some(())
     });
     site.start(3, &ALL);
     for (node, start) in starts {

@@ -44,7 +44,7 @@ fn commands_printed_by_demo_make_script_cook() {
     // A simulated robot gets the order if the script is still starting up.
     let has_cooked = (0..5).any(|n| {
         assert_eq!(run(paste(&format!("{place} --id mine{n}"))).code(), 0);
-        let show = place.replace("place --recipe margherita", &format!("show mine{n} --json"));
+        let show = place.replace("place margherita", &format!("show mine{n} --json"));
         wait_for("the order to be READY", || is_ready(run(paste(&show)).stdout).then_some(()));
         std::fs::read_to_string(dir.path().join("robot")).unwrap().contains("printed: load")
     });

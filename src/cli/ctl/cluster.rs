@@ -13,11 +13,18 @@ use super::{Failure, Out, Session, text};
 /// How long to wait for a new replica to catch up. The command can be rerun after a timeout.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(300);
 
+/// How long to wait for the leader's view before showing a follower's.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
+
 #[derive(Clone, Debug, Subcommand)]
 pub enum Cluster {
-    /// Show members, leader, log and brokers, as seen by one replica.
+    /// Show members, leader, log and brokers, as seen by the leader.
     #[command(visible_alias = "members")]
-    Status,
+    Status {
+        /// Show the view of the first replica that responds; implied by --json.
+        #[arg(long)]
+        local: bool,
+    },
     /// Add a replica, and wait until it can vote.
     ///
     /// The replica joins as a learner, and becomes a voter once it has caught up.
@@ -95,6 +102,12 @@ pub enum Cluster {
     },
 }
 
+impl Default for Cluster {
+    fn default() -> Self {
+        Self::Status { local: false }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Switch {
     /// Start maintenance.
@@ -105,8 +118,11 @@ pub enum Switch {
 
 pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<(), Failure> {
     match cluster {
-        Cluster::Status => {
-            let answer = session.client.get("/v1/cluster").await?;
+        Cluster::Status { local } => {
+            let mut answer = session.client.get("/v1/cluster").await?;
+            if !local && !session.json {
+                answer = ask_leader(session, &answer).await.unwrap_or(answer);
+            }
             session.print(out, &answer, show)
         }
         Cluster::Join { node, peer, node_api } => {
@@ -141,6 +157,19 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
             session.print(out, &answer, |a| format!("node {} is now the leader\n", text(a, "/leader")))
         }
     }
+}
+
+/// Returns the leader's view, because a follower knows nothing about lag or brokers. Returns None if `view` is already the leader's, or if
+/// no leader responds.
+async fn ask_leader(session: &Session, view: &Value) -> Option<Value> {
+    let leader =
+        view["members"].as_array()?.iter().find(|m| m["node"] == view["leader"] && m["node"] != view["seen_by"])?;
+    let scheme = if session.client.urls().iter().any(|url| url.starts_with("https:")) { "https" } else { "http" };
+    let url = format!("{scheme}://{}", leader["api"].as_str()?);
+    let answer: Value =
+        serde_json::from_str(&session.client.read(&url, "/v1/cluster", LEADER_TIMEOUT).await.ok()?).ok()?;
+    // Behind a tunnel, the leader's address may lead to another kitchen.
+    (answer["cluster"] == view["cluster"]).then_some(answer)
 }
 
 /// Retries the request on transient errors and timeouts until the new replica has caught up. The request is idempotent.

@@ -10,9 +10,10 @@ use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, holds, items, span, text};
 
-#[derive(Clone, Debug, Subcommand)]
+#[derive(Clone, Debug, Default, Subcommand)]
 pub enum Devices {
     /// List all devices.
+    #[default]
     List,
     /// Show a device and its lanes.
     Show {

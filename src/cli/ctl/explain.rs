@@ -5,15 +5,16 @@ use clap::Args;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::orders::escape;
+use super::item::Pizzas;
+use super::orders::{self, escape, pizzas_of};
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
+use crate::kitchen::PizzaId;
 
 #[derive(Clone, Debug, Args)]
 pub struct Quote {
-    /// Recipe IDs, one per pizza.
-    #[arg(long = "recipe", required = true, num_args = 1..)]
-    recipes: Vec<String>,
+    #[command(flatten)]
+    pizzas: Pizzas,
     /// Order priority, from -128 to 127; higher values go first.
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
     priority: i8,
@@ -24,12 +25,12 @@ pub struct Quote {
 
 #[derive(Clone, Debug, Args)]
 pub struct Explain {
-    /// Device ID, or pizza ID such as 17.0.0. [default: all devices]
+    /// Order ID, device ID, or pizza ID such as 17.0.0. [default: all devices]
     id: Option<String>,
 }
 
 pub async fn quote(session: &Session, quote: Quote, out: Out<'_>) -> Result<(), Failure> {
-    let mut body = json!({ "items": quote.recipes, "priority": quote.priority });
+    let mut body = json!({ "items": quote.pizzas.into_items(), "priority": quote.priority });
     if let Some(s) = quote.within_s {
         body["promise_ms"] = s.saturating_mul(1_000).into();
     }
@@ -54,13 +55,7 @@ pub async fn run(session: &Session, explain: Explain, out: Out<'_>) -> Result<()
     };
     let mut all = Vec::new();
     for id in ids {
-        let answer = session.client.get(&path(&id)).await?;
-        let named = |why: &Value| {
-            let mut why = why.clone();
-            why["id"] = Value::from(id.as_str());
-            why
-        };
-        all.extend(items(&answer).iter().map(named));
+        all.extend(explain_any(session, &id).await?);
     }
     session.print(out, &json!({ "items": all }), |answer| {
         let row = |w: &Value| [text(w, "/id"), text(w, "/reason"), span(w, "/changes_in_ms"), text(w, "/text")];
@@ -68,19 +63,52 @@ pub async fn run(session: &Session, explain: Explain, out: Out<'_>) -> Result<()
     })
 }
 
-fn path(id: &str) -> String {
-    let is_pizza = id.split('.').count() == 3 && id.split('.').all(|part| part.parse::<u64>().is_ok());
-    format!("/v1/{}/{}/explanation", if is_pizza { "pizzas" } else { "devices" }, escape(id))
+/// Explains the pizza, device or order with this ID, in that order of preference.
+async fn explain_any(session: &Session, id: &str) -> Result<Vec<Value>, Failure> {
+    if id.parse::<PizzaId>().is_ok()
+        && let Some(pizza) = unless_unknown(session.client.get(&format!("/v1/pizzas/{}", escape(id))).await)?
+    {
+        return explain_pizza(session, &pizza).await;
+    }
+    if let Some(rows) = unless_unknown(fetch(session, "devices", id).await)? {
+        return Ok(rows);
+    }
+    let order = unless_unknown(session.client.get(&orders::path(id)).await)?;
+    explain_order(session, &order.ok_or_else(|| Failure::UnknownId { id: id.to_owned() })?).await
 }
 
-#[cfg(test)]
-mod tests {
-    use super::path;
+/// Returns a row for the order and, while it is open, one for each pizza.
+async fn explain_order(session: &Session, order: &Value) -> Result<Vec<Value>, Failure> {
+    let mut sentence = format!("the order is {}", text(order, "/status"));
+    if order["ready_at_p50"].is_string() {
+        sentence += &format!(", and should be ready at {}", text(order, "/ready_at_p50"));
+    }
+    let mut rows = vec![json!({ "id": order["id"], "reason": "order-status", "text": sentence })];
+    for pizza in pizzas_of(order).iter().filter(|_| order["ended_at"].is_null()) {
+        rows.extend(explain_pizza(session, pizza).await?);
+    }
+    Ok(rows)
+}
 
-    #[test]
-    fn path_distinguishes_pizza_ids_from_device_ids() {
-        assert_eq!(path("17.0.2"), "/v1/pizzas/17.0.2/explanation");
-        assert_eq!(path("oven.1"), "/v1/devices/oven.1/explanation");
-        assert_eq!(path("../x"), "/v1/devices/..%2Fx/explanation");
+/// Returns the kitchen's explanation, or the final state of a pizza that has left the kitchen.
+async fn explain_pizza(session: &Session, pizza: &Value) -> Result<Vec<Value>, Failure> {
+    let rows = unless_unknown(fetch(session, "pizzas", &text(pizza, "/id")).await)?;
+    let state = if pizza["discarded"].is_null() { text(pizza, "/state") } else { "discarded".to_owned() };
+    let sentence = format!("the pizza of order {} is {state}", text(pizza, "/order"));
+    Ok(rows.unwrap_or_else(|| vec![json!({ "id": pizza["id"], "reason": "pizza-state", "text": sentence })]))
+}
+
+async fn fetch(session: &Session, collection: &str, id: &str) -> Result<Vec<Value>, Failure> {
+    let mut rows = items(&session.client.get(&format!("/v1/{collection}/{}/explanation", escape(id))).await?).to_vec();
+    rows.iter_mut().for_each(|row| row["id"] = id.into());
+    Ok(rows)
+}
+
+/// Turns the refusal of an unknown or invalid ID into None.
+fn unless_unknown<T>(answer: Result<T, Failure>) -> Result<Option<T>, Failure> {
+    const UNKNOWN: [&str; 4] = ["unknown-pizza", "unknown-device", "unknown-order", "bad-id"];
+    match answer {
+        Err(Failure::Refused(refused)) if UNKNOWN.contains(&&*refused.word) => Ok(None),
+        answer => answer.map(Some),
     }
 }

@@ -30,6 +30,9 @@ pub enum Failure {
     /// The user did not confirm the command.
     #[error("nothing was changed. To confirm, answer y or add --yes")]
     Declined,
+    /// `explain` found nothing with this ID.
+    #[error("no order, pizza or device has the ID {id:?}\nHint: brigade ctl orders, or brigade ctl devices")]
+    UnknownId { id: String },
     /// No replica responded.
     #[error(
         "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL\nIf all replicas are down, empty the ovens by hand."
@@ -113,6 +116,7 @@ impl Failure {
             Self::Refused(_)
             | Self::Unknown { .. }
             | Self::Declined
+            | Self::UnknownId { .. }
             | Self::Foreign { .. }
             | Self::Authority(_)
             | Self::TokenFile { .. }

@@ -27,6 +27,12 @@ pub enum Incidents {
     },
 }
 
+impl Default for Incidents {
+    fn default() -> Self {
+        Self::List { all: false }
+    }
+}
+
 fn place(text: &str) -> Result<Value, String> {
     let parts = text.rsplit_once('/').and_then(|(device, lane)| Some((device, lane.parse::<u8>().ok()?)));
     let (device, lane) = parts.ok_or_else(|| "give a device and its lane, such as robot1/0".to_owned())?;

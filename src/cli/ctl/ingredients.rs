@@ -9,9 +9,10 @@ use super::orders::escape;
 use super::table::table;
 use super::{Failure, Out, Session, items, span, text};
 
-#[derive(Clone, Debug, Subcommand)]
+#[derive(Clone, Debug, Default, Subcommand)]
 pub enum Ingredients {
     /// List the ingredients with their levels and forecasts.
+    #[default]
     List,
     /// Add a delivery to the stock.
     Deliver {

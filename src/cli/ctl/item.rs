@@ -4,8 +4,27 @@ use serde_json::{Number, Value, json};
 
 use super::text;
 
+/// The pizzas of an order, as given on the command line.
+#[derive(Clone, Debug, clap::Args)]
+pub struct Pizzas {
+    /// Recipe IDs, one per pizza.
+    ///
+    /// A size, options and a note may follow: 'funghi,size=large,cheese=2,olives/left,onions=0,note=well done'.
+    #[arg(value_name = "RECIPE", required = true, value_parser = parse_item)]
+    recipes: Vec<Value>,
+    /// Earlier spelling, which scripts may still use.
+    #[arg(long, hide = true, num_args = 1.., conflicts_with = "recipes", value_parser = parse_item)]
+    recipe: Vec<Value>,
+}
+
+impl Pizzas {
+    pub fn into_items(self) -> Vec<Value> {
+        [self.recipes, self.recipe].concat()
+    }
+}
+
 /// Parses `RECIPE[,size=SIZE][,OPTION[/left|/right][=QUANTITY]]...[,note=TEXT]`. The kitchen validates the values.
-pub fn parse_item(argument: &str) -> Result<Value, String> {
+fn parse_item(argument: &str) -> Result<Value, String> {
     let Some((recipe, _)) = argument.split_once(',') else { return Ok(argument.into()) };
     let (fields, note) = argument.split_once(",note=").unwrap_or((argument, ""));
     let (mut size, mut options) = (None, Vec::new());

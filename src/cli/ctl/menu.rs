@@ -7,9 +7,10 @@ use serde_json::{Value, json};
 use super::table::table;
 use super::{Failure, Out, Session, items, text};
 
-#[derive(Clone, Debug, Subcommand)]
+#[derive(Clone, Debug, Default, Subcommand)]
 pub enum Menu {
     /// Show the recipes with their options, allergens and availability.
+    #[default]
     Show,
     /// Refuse new orders that need a recipe, option or ingredient.
     #[command(visible_alias = "pause")]

@@ -60,16 +60,16 @@ type Out<'a> = &'a mut (dyn Write + Send);
 #[derive(Clone, Debug, Args)]
 pub struct Command {
     /// URL of a replica to connect to; repeatable. [env: BRIGADE_API, separated by commas] [default: http://127.0.0.1:7400]
-    #[arg(long = "api", value_name = "URL", global = true)]
+    #[arg(long = "api", value_name = "URL", global = true, help_heading = "Connection")]
     pub api: Vec<String>,
     /// CA certificate (PEM) to trust for https. [env: BRIGADE_CA] [default: system trust store]
-    #[arg(long, value_name = "FILE", global = true)]
+    #[arg(long, value_name = "FILE", global = true, help_heading = "Connection")]
     pub ca: Option<PathBuf>,
     /// Read the API token from this file. [env: BRIGADE_TOKEN contains the token itself]
-    #[arg(long, value_name = "FILE", global = true)]
+    #[arg(long, value_name = "FILE", global = true, help_heading = "Connection")]
     pub token_file: Option<PathBuf>,
     /// Print JSON instead of tables.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, display_order = 100)]
     pub json: bool,
     /// Actor and reason for the audit log.
     #[command(flatten)]
@@ -98,41 +98,32 @@ pub enum Action {
         #[command(flatten)]
         owners: holds::Override,
     },
-    /// Manage orders: list, show, place, change, cancel, collect, remake.
-    #[command(subcommand)]
-    Orders(orders::Orders),
+    /// List open orders, or show, place, change, cancel or collect one.
+    Orders(Noun<orders::Orders>),
     /// Estimate when an order would be ready, without placing it.
     Quote(explain::Quote),
     /// Download the label for a pizza's box.
     Label(label::Label),
-    /// Explain what a device is doing, or why a pizza is waiting.
+    /// Explain what an order, a pizza or a device is waiting for.
     Explain(explain::Explain),
-    /// Manage devices and their broker access.
-    #[command(subcommand)]
-    Devices(devices::Devices),
-    /// Show the menu, and mark dishes as sold out or available.
-    #[command(subcommand)]
-    Menu(menu::Menu),
-    /// Manage the stock: list, deliver, count, forget.
-    #[command(subcommand)]
-    Ingredients(ingredients::Ingredients),
-    /// Manage recipes: list, show, put, remove.
-    #[command(subcommand)]
-    Recipes(recipes::Recipes),
-    /// Manage the site's settings: show, put.
-    #[command(subcommand)]
-    Settings(recipes::Settings),
+    /// List the devices, or manage one and its broker access.
+    Devices(Noun<devices::Devices>),
+    /// Show the menu, or mark dishes as sold out or available.
+    Menu(Noun<menu::Menu>),
+    /// List the stock, or enter a delivery or a count.
+    Ingredients(Noun<ingredients::Ingredients>),
+    /// List the recipes, or show, put or remove one.
+    Recipes(Noun<recipes::Recipes>),
+    /// Show or replace the site's settings.
+    Settings(Noun<recipes::Settings>),
     /// List or resolve incidents that need an operator's decision.
-    #[command(subcommand)]
-    Incidents(incidents::Incidents),
-    /// Export or verify food-safety records for an inspection.
-    #[command(subcommand)]
-    FoodSafety(food_safety::FoodSafety),
+    Incidents(Noun<incidents::Incidents>),
+    /// Print the last 24 hours of food-safety records, or export or verify records.
+    FoodSafety(Noun<food_safety::FoodSafety>),
     /// List past events or follow new ones.
     Events(events::Events),
-    /// Manage the replicas: status, join, leave, replace, maintenance, transfer.
-    #[command(subcommand)]
-    Cluster(cluster::Cluster),
+    /// Show the replicas, change the members, or transfer leadership.
+    Cluster(Noun<cluster::Cluster>),
     /// Back up the whole kitchen to one file.
     ///
     /// The backup is read from a running replica or, with --data-dir, from a stopped one.
@@ -145,12 +136,10 @@ pub enum Action {
     Restore(backup::Restore),
     /// Show when each replica's certificates expire.
     Certs,
-    /// Manage API tokens: list, add, revoke.
-    #[command(subcommand)]
-    Tokens(tokens::Tokens),
-    /// Manage the webhooks of a kitchen or the main backend.
-    #[command(subcommand)]
-    Webhooks(webhooks::Webhooks),
+    /// List the API tokens, or add or revoke one.
+    Tokens(Noun<tokens::Tokens>),
+    /// List or manage the webhooks of a kitchen or the main backend.
+    Webhooks(Noun<webhooks::Webhooks>),
     /// List audited requests with their actor, time, reason and outcome.
     Audit(audit::Audit),
     /// Collect diagnostics from all replicas into one archive, with secrets removed.
@@ -159,6 +148,19 @@ pub enum Action {
     ///
     /// Press q to quit, or ? for a list of keys.
     Top(top::Top),
+}
+
+/// A group of commands. Without a verb, it runs the one that lists its objects.
+#[derive(Clone, Debug, Args)]
+pub struct Noun<V: Subcommand> {
+    #[command(subcommand)]
+    verb: Option<V>,
+}
+
+impl<V: Subcommand + Default> Noun<V> {
+    fn into_verb(self) -> V {
+        self.verb.unwrap_or_default()
+    }
 }
 
 /// Runs the command and prints its output. Prints failures to standard error.
@@ -188,25 +190,25 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Undrain => drain::undrain(&session, out).await,
         Action::Hold(zone) => holds::hold(&session, zone, out).await,
         Action::Resume { zone, owners } => holds::resume(&session, zone, &owners, out).await,
-        Action::Orders(orders) => orders::run(&session, orders, out).await,
+        Action::Orders(noun) => orders::run(&session, noun.into_verb(), out).await,
         Action::Quote(quote) => explain::quote(&session, quote, out).await,
         Action::Label(label) => label::run(&session, label, out).await,
         Action::Explain(explain) => explain::run(&session, explain, out).await,
-        Action::Devices(devices) => devices::run(&session, devices, out).await,
-        Action::Menu(action) => menu::run(&session, action, out).await,
-        Action::Ingredients(action) => ingredients::run(&session, action, out).await,
-        Action::Recipes(recipes) => recipes::run(&session, recipes, out).await,
-        Action::Settings(settings) => recipes::settings(&session, settings, out).await,
-        Action::Incidents(incidents) => incidents::run(&session, incidents, out).await,
-        Action::FoodSafety(action) => food_safety::run(&session, action, out).await,
+        Action::Devices(noun) => devices::run(&session, noun.into_verb(), out).await,
+        Action::Menu(noun) => menu::run(&session, noun.into_verb(), out).await,
+        Action::Ingredients(noun) => ingredients::run(&session, noun.into_verb(), out).await,
+        Action::Recipes(noun) => recipes::run(&session, noun.into_verb(), out).await,
+        Action::Settings(noun) => recipes::settings(&session, noun.into_verb(), out).await,
+        Action::Incidents(noun) => incidents::run(&session, noun.into_verb(), out).await,
+        Action::FoodSafety(noun) => food_safety::run(&session, noun.into_verb(), out).await,
         Action::Events(events) => events::run(&session, events, out).await,
-        Action::Cluster(cluster) => cluster::run(&session, cluster, out).await,
+        Action::Cluster(noun) => cluster::run(&session, noun.into_verb(), out).await,
         Action::Backup(action) => backup::back_up(&session, action, out).await,
         Action::Verify(action) => backup::verify(&session, &action, out),
         Action::Restore(action) => backup::restore(&session, &action, out),
         Action::Certs => certs::run(&session, out).await,
-        Action::Tokens(tokens) => tokens::run(&session, tokens, out).await,
-        Action::Webhooks(action) => webhooks::run(&session, action, out).await,
+        Action::Tokens(noun) => tokens::run(&session, noun.into_verb(), out).await,
+        Action::Webhooks(noun) => webhooks::run(&session, noun.into_verb(), out).await,
         Action::Audit(audit) => audit::run(&session, audit, out).await,
         Action::DebugBundle(action) => bundle::run(&session, &action, out).await,
         Action::Top(top) => top::run(&session, &top, out).await,

@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::confirm::Confirm;
-use super::item::parse_item;
+use super::item::Pizzas;
 use super::orders::{escape, path};
 use super::{Failure, Session};
 
@@ -34,21 +34,21 @@ pub enum Change {
 pub struct Items {
     /// Order ID.
     id: String,
-    /// Items, one per pizza, written as for `orders place`.
-    #[arg(long = "recipe", required = true, num_args = 1.., value_parser = parse_item)]
-    recipes: Vec<Value>,
+    #[command(flatten)]
+    pizzas: Pizzas,
 }
 
 /// Sends the change, and returns the order.
 pub async fn send(session: &Session, change: Change) -> Result<Value, Failure> {
     let (method, path, body) = match change {
-        Change::Add(Items { id, recipes }) => {
+        Change::Add(Items { id, pizzas }) => {
             let previous = session.client.get(&path(&id)).await?["items"].take();
-            let items: Vec<&Value> = previous.as_array().into_iter().flatten().chain(&recipes).collect();
+            let items: Vec<Value> =
+                previous.as_array().into_iter().flatten().cloned().chain(pizzas.into_items()).collect();
             (Method::PUT, format!("{}/items", path(&id)), json!({ "items": items, "previous_items": previous }))
         }
-        Change::Replace(Items { id, recipes }) => {
-            (Method::PUT, format!("{}/items", path(&id)), json!({ "items": recipes }))
+        Change::Replace(Items { id, pizzas }) => {
+            (Method::PUT, format!("{}/items", path(&id)), json!({ "items": pizzas.into_items() }))
         }
         Change::CancelPizza { pizza, confirm } => {
             confirm.ask(&format!("cancel pizza {pizza}, and throw it away if it has been started"))?;

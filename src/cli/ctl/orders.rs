@@ -5,8 +5,12 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::confirm::Confirm;
+use super::item::Pizzas;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
+
+/// Default number of orders in a list.
+const LIMIT: u32 = 50;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum Orders {
@@ -18,7 +22,7 @@ pub enum Orders {
         #[arg(long, default_value = "open")]
         status: String,
         /// Maximum number of orders to show, from 1 to 500.
-        #[arg(long, default_value_t = 50)]
+        #[arg(long, default_value_t = LIMIT)]
         limit: u32,
         /// Continue from the cursor printed by the previous page.
         #[arg(long)]
@@ -31,11 +35,8 @@ pub enum Orders {
     },
     /// Place an order.
     Place {
-        /// Recipe IDs, one per pizza.
-        ///
-        /// A size, options and a note may follow: 'funghi,size=large,cheese=2,olives/left,onions=0,note=well done'.
-        #[arg(long = "recipe", required = true, num_args = 1.., value_parser = super::item::parse_item)]
-        recipes: Vec<Value>,
+        #[command(flatten)]
+        pizzas: Pizzas,
         /// Note for the whole order.
         #[arg(long)]
         note: Option<String>,
@@ -72,6 +73,12 @@ pub enum Orders {
         #[command(flatten)]
         confirm: Confirm,
     },
+}
+
+impl Default for Orders {
+    fn default() -> Self {
+        Self::List { status: "open".to_owned(), limit: LIMIT, cursor: None }
+    }
 }
 
 #[derive(Clone, Debug, clap::Args)]
@@ -114,9 +121,9 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             session.print(out, &page, list)
         }
         Orders::Show { id } => show(session, &id, out).await,
-        Orders::Place { recipes, note, id, priority, within_s, details } => {
+        Orders::Place { pizzas, note, id, priority, within_s, details } => {
             let id = id.unwrap_or_else(|| format!("ctl-{:016x}", rand::random::<u64>()));
-            let mut body = json!({ "items": recipes, "priority": priority });
+            let mut body = json!({ "items": pizzas.into_items(), "priority": priority });
             if let Some(note) = note {
                 body["note"] = note.into();
             }
@@ -211,7 +218,7 @@ fn describe_guest(order: &Value) -> String {
     text(&["display_number", "guest_name"].iter().filter_map(|name| order.get(name)).cloned().collect(), "")
 }
 
-fn pizzas_of(order: &Value) -> &[Value] {
+pub fn pizzas_of(order: &Value) -> &[Value] {
     order["pizzas"].as_array().map_or(&[][..], Vec::as_slice)
 }
 

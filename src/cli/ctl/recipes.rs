@@ -12,9 +12,10 @@ use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text};
 
-#[derive(Clone, Debug, Subcommand)]
+#[derive(Clone, Debug, Default, Subcommand)]
 pub enum Recipes {
     /// List the recipes on the menu.
+    #[default]
     List,
     /// Show a recipe.
     Show {
@@ -37,9 +38,10 @@ pub enum Recipes {
     },
 }
 
-#[derive(Clone, Debug, Subcommand)]
+#[derive(Clone, Debug, Default, Subcommand)]
 pub enum Settings {
     /// Show all settings.
+    #[default]
     Show,
     /// Replace all settings.
     Put {

@@ -7,10 +7,17 @@ use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 #[derive(Clone, Debug, Args)]
 pub struct Said {
     /// Name to record in the audit log alongside the token name. [env: BRIGADE_ACTOR] [default: ctl]
-    #[arg(long, value_name = "NAME", global = true)]
+    #[arg(long, value_name = "NAME", global = true, help_heading = "Audit log")]
     actor: Option<String>,
     /// Reason to record in the audit log.
-    #[arg(long, default_value = "", value_name = "TEXT", hide_default_value = true, global = true)]
+    #[arg(
+        long,
+        default_value = "",
+        value_name = "TEXT",
+        hide_default_value = true,
+        global = true,
+        help_heading = "Audit log"
+    )]
     pub reason: String,
 }
 

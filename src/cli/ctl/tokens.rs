@@ -9,9 +9,10 @@ use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, text};
 
-#[derive(Clone, Debug, Subcommand)]
+#[derive(Clone, Debug, Default, Subcommand)]
 pub enum Tokens {
     /// List tokens with owner, role and last use, but without the secrets.
+    #[default]
     List,
     /// Add a token and print it; it can't be shown again.
     ///

@@ -9,9 +9,10 @@ use super::orders::escape;
 use super::table::table;
 use super::{Failure, Out, Session, items, span, text};
 
-#[derive(Clone, Debug, Subcommand)]
+#[derive(Clone, Debug, Default, Subcommand)]
 pub enum Webhooks {
     /// List webhooks with their numbers of pending and failed messages.
+    #[default]
     List,
     /// Add or change a webhook; requires a root token.
     Put {

@@ -14,7 +14,9 @@ use serde_json::{Value, json};
 
 use super::orders::escape;
 use super::{Failure, Out, Session, items, text};
+use crate::clock::wall_ms;
 use crate::files;
+use crate::web::rfc3339;
 use chain::Checked;
 
 /// Maximum number of records per request.
@@ -44,6 +46,12 @@ pub enum FoodSafety {
         #[arg(long)]
         live: bool,
     },
+}
+
+impl Default for FoodSafety {
+    fn default() -> Self {
+        Self::Export { from: Some(rfc3339(wall_ms().saturating_sub(86_400_000))), to: None, out: None }
+    }
 }
 
 pub async fn run(session: &Session, what: FoodSafety, out: Out<'_>) -> Result<(), Failure> {
