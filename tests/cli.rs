@@ -222,6 +222,22 @@ fn exit_code_distinguishes_refusal_usage_error_and_unreachable_api() {
 }
 
 #[test]
+fn times_are_local_in_tables_and_utc_in_json() {
+    let kitchen = Kitchen::open();
+    let show = |words: &[&str]| {
+        let mut command = brigade(&[&["ctl", "--api", &kitchen.api(), "menu"], words].concat());
+        command.env("TZ", "Asia/Tokyo");
+        run(command).stdout
+    };
+    let day = brigade::web::rfc3339(brigade::clock::wall_ms() + 3 * 86_400_000)[..10].to_owned();
+    let until = format!("{day}T10:04:00.000Z");
+    // A new kitchen may still have to raise its rules version.
+    let mark = || show(&["sold-out", "recipe", "funghi", "--until", &until, "--json"]);
+    wait_for("the time in JSON", || mark().contains(&until).then_some(()));
+    assert!(show(&[]).contains(&format!("until {day}T19:04 ")), "{}", show(&[]));
+}
+
+#[test]
 fn destructive_commands_without_terminal_need_yes() {
     let commands = [
         "orders cancel a",

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::orders::escape;
 use super::table::table;
-use super::{Failure, Out, Session, items, text};
+use super::{Failure, Out, Session, items, text, time};
 
 /// Maximum number of records per request.
 const PAGE: u64 = 500;
@@ -139,5 +139,5 @@ fn row(record: &Value) -> [String; 7] {
     said.extend(owners.map(|owner| format!("overrides \"{}\"", text(owner, ""))));
     let role = record["role"].as_str().unwrap_or("none");
     let of = |name: &str| text(record, name);
-    [of("/at"), of("/actor"), role.to_owned(), of("/action"), of("/object"), of("/outcome"), said.join("; ")]
+    [time(record, "/at"), of("/actor"), role.to_owned(), of("/action"), of("/object"), of("/outcome"), said.join("; ")]
 }

@@ -8,13 +8,13 @@ use clap::Args;
 use serde_json::{Value, json};
 
 use super::table::pairs;
+use super::time::format_wall;
 use super::{Failure, Out, Session, text};
 use crate::clock::wall_ms;
 use crate::config::Config;
 use crate::files;
 use crate::node::{self, backups::file_name};
 use crate::raft::backup;
-use crate::web::rfc3339;
 
 #[derive(Clone, Debug, Args)]
 pub struct Backup {
@@ -98,7 +98,7 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
         format!(
             "{} now contains the kitchen as of {}, as incarnation {}. Start node {} now.\n{rest}",
             config.data_dir.display(),
-            rfc3339(restored.copy.wall),
+            format_wall(restored.copy.wall),
             restored.incarnation,
             config.node
         )
@@ -122,7 +122,7 @@ fn unless_missing(error: io::Error) -> io::Result<()> {
 }
 
 fn show(said: &Value) -> String {
-    let wall = said["wall"].as_u64().map_or("-".to_owned(), rfc3339);
+    let wall = said["wall"].as_u64().map_or("-".to_owned(), format_wall);
     pairs(&[
         ("file", text(said, "/file")),
         ("kitchen", text(said, "/kitchen")),

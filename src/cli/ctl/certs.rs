@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::bundle::members;
 use super::table::table;
-use super::{Failure, Out, Session, items, text};
+use super::{Failure, Out, Session, items, text, time};
 use crate::web::rfc3339;
 
 /// Timeout for each request.
@@ -49,7 +49,7 @@ fn certificate(line: &str) -> Option<(&str, u64)> {
 
 fn list(answer: &Value) -> String {
     let row = |c: &Value| {
-        let until = if c["why"].is_string() { text(c, "/why") } else { text(c, "/until") };
+        let until = if c["why"].is_string() { text(c, "/why") } else { time(c, "/until") };
         [text(c, "/replica"), text(c, "/days_left"), until, text(c, "/path")]
     };
     table(["REPLICA", "DAYS LEFT", "EXPIRES", "CERTIFICATE"], items(answer).iter().map(row))

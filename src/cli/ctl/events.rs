@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::Value;
 
-use super::{Failure, Out, Session, items, text};
+use super::{Failure, Out, Session, items, text, time};
 
 #[derive(Clone, Debug, Args)]
 pub struct Events {
@@ -70,13 +70,15 @@ fn print(session: &Session, out: Out<'_>, entry: &Value) -> Result<(), Failure> 
     }
     let events = entry["events"].as_array().map_or(&[][..], Vec::as_slice);
     for event in events {
-        writeln!(out, "{:>8}  {}  {}", text(entry, "/index"), text(entry, "/at"), sentence(event))?;
+        writeln!(out, "{:>8}  {}  {}", text(entry, "/index"), time(entry, "/at"), sentence(event))?;
     }
     Ok(())
 }
 
+/// Formats the event's name and fields. Free text comes last, because it contains spaces.
 fn sentence(event: &Value) -> String {
-    let rest = event.as_object().into_iter().flatten().filter(|(name, _)| *name != "event");
-    let rest = rest.map(|(name, value)| format!("{name}={}", text(value, "")));
-    std::iter::once(text(event, "/event")).chain(rest).collect::<Vec<_>>().join(" ")
+    let fields = event.as_object().into_iter().flatten().filter(|(name, _)| !matches!(name.as_str(), "event" | "text"));
+    let fields = fields.map(|(name, value)| format!("{name}={}", text(value, "")));
+    let remark = event.get("text").map(|remark| format!("({})", text(remark, "")));
+    std::iter::once(text(event, "/event")).chain(fields).chain(remark).collect::<Vec<_>>().join(" ")
 }

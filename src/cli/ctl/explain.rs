@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::item::Pizzas;
 use super::orders::{self, escape, pizzas_of};
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, items, span, text};
+use super::{Failure, Out, Session, items, span, text, time};
 use crate::kitchen::PizzaId;
 
 #[derive(Clone, Debug, Args)]
@@ -37,8 +37,8 @@ pub async fn quote(session: &Session, quote: Quote, out: Out<'_>) -> Result<(), 
     let answer = session.client.send(Method::POST, "/v1/quotes", body).await?;
     session.print(out, &answer, |q| {
         pairs(&[
-            ("median", format!("ready in {} ({})", span(q, "/ready_in_p50_ms"), text(q, "/ready_at_p50"))),
-            ("95th percentile", format!("ready in {} ({})", span(q, "/ready_in_p95_ms"), text(q, "/ready_at_p95"))),
+            ("median", format!("ready in {} ({})", span(q, "/ready_in_p50_ms"), time(q, "/ready_at_p50"))),
+            ("95th percentile", format!("ready in {} ({})", span(q, "/ready_in_p95_ms"), time(q, "/ready_at_p95"))),
             ("pizzas ahead", text(q, "/pizzas_ahead")),
             ("promise", format!("{}{}", span(q, "/promise_ms"), if q["in_time"] == true { "" } else { ": too short" })),
         ])
@@ -81,7 +81,7 @@ async fn explain_any(session: &Session, id: &str) -> Result<Vec<Value>, Failure>
 async fn explain_order(session: &Session, order: &Value) -> Result<Vec<Value>, Failure> {
     let mut sentence = format!("the order is {}", text(order, "/status"));
     if order["ready_at_p50"].is_string() {
-        sentence += &format!(", and should be ready at {}", text(order, "/ready_at_p50"));
+        sentence += &format!(", and should be ready at {}", time(order, "/ready_at_p50"));
     }
     let mut rows = vec![json!({ "id": order["id"], "reason": "order-status", "text": sentence })];
     for pizza in pizzas_of(order).iter().filter(|_| order["ended_at"].is_null()) {

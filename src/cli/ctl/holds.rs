@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::table::pairs;
-use super::{Failure, Out, Session, text};
+use super::{Failure, Out, Session, text, time};
 
 /// Warning shown in the help and output of every command that starts a hold or maintenance.
 pub const WARNING: &str = "Hold and maintenance are not lock-out/tag-out: isolate and lock a machine before you reach into it. \
@@ -58,9 +58,9 @@ pub fn list(view: &Value) -> impl Iterator<Item = &Value> {
     view["holds"].as_array().into_iter().flatten()
 }
 
-/// Formats a hold, for example `"tablet: ann" since 2026-07-28T12:34:56.000Z (cleaning)`.
+/// Formats a hold, for example `"tablet: ann" since 12:34:56 (cleaning)`.
 pub fn describe(hold: &Value) -> String {
-    format!("\"{}\" since {} ({})", text(hold, "/owner"), text(hold, "/since"), text(hold, "/reason"))
+    format!("\"{}\" since {} ({})", text(hold, "/owner"), time(hold, "/since"), text(hold, "/reason"))
 }
 
 /// Formats the zones that are on hold, each with its owners.

@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::table::table;
-use super::{Failure, Out, Session, items, text};
+use super::{Failure, Out, Session, items, text, time};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Menu {
@@ -63,7 +63,7 @@ pub fn describe(menu: &Value) -> String {
 
 fn describe_status(offer: &Value) -> String {
     let Some(reason) = offer.get("sold_out") else { return "available".to_owned() };
-    let until = reason.get("until").map(|time| format!(" until {}", text(time, ""))).unwrap_or_default();
+    let until = reason.get("until").map(|until| format!(" until {}", time(until, ""))).unwrap_or_default();
     format!("sold out{until} ({} {})", text(reason, "/kind"), text(reason, "/id"))
 }
 

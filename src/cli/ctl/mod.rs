@@ -32,6 +32,7 @@ mod recipes;
 mod said;
 mod status;
 mod table;
+mod time;
 pub mod token;
 pub(super) mod tokens;
 mod top;
@@ -53,6 +54,7 @@ use crate::tls::Dialer;
 use client::Client;
 pub use failure::{Failure, Refused};
 use said::Said;
+use time::time;
 
 type Out<'a> = &'a mut (dyn Write + Send);
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::confirm::Confirm;
 use super::item::Pizzas;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, items, span, text};
+use super::{Failure, Out, Session, items, span, text, time};
 
 /// Default number of orders in a list.
 const LIMIT: u32 = 50;
@@ -174,13 +174,13 @@ async fn show(session: &Session, id: &str, out: Out<'_>) -> Result<(), Failure> 
 fn list(page: &Value) -> String {
     let row = |o: &Value| {
         let count = o["items"].as_array().map_or(0, Vec::len);
-        let due = if o["promised_in_ms"].is_null() { text(o, "/ended_at") } else { span(o, "/promised_in_ms") };
+        let due = if o["promised_in_ms"].is_null() { time(o, "/ended_at") } else { span(o, "/promised_in_ms") };
         [
             text(o, "/id"),
             text(o, "/number"),
             describe_status(o),
             count.to_string(),
-            text(o, "/placed_at"),
+            time(o, "/placed_at"),
             due,
             describe_guest(o),
         ]
@@ -203,11 +203,31 @@ fn describe(o: &Value) -> String {
         ("status", status),
         ("items", super::item::describe_items(o)),
         ("note", text(o, "/note")),
-        ("placed", text(o, "/placed_at")),
-        ("promised", format!("{} (in {})", text(o, "/promised_at"), span(o, "/promised_in_ms"))),
-        ("ended", format!("{} (took {}, late {})", text(o, "/ended_at"), span(o, "/took_ms"), span(o, "/late_ms"))),
+        ("placed", time(o, "/placed_at")),
+        ("promised", describe_promise(o)),
+        ("ended", describe_end(o)),
         ("reason", text(o, "/reason")),
     ])
+}
+
+fn describe_promise(order: &Value) -> String {
+    time(order, "/promised_at") + &describe_offset(order, "/promised_in_ms", ["overdue", "from now"])
+}
+
+fn describe_end(order: &Value) -> String {
+    if order["ended_at"].is_null() {
+        return "-".to_owned();
+    }
+    // An order that was never ready is neither early nor late.
+    let was_ready = matches!(order["status"].as_str(), Some("READY" | "COLLECTED"));
+    let offset = if was_ready { describe_offset(order, "/late_ms", ["early", "late"]) } else { String::new() };
+    format!("{}, after {}{offset}", time(order, "/ended_at"), span(order, "/took_ms"))
+}
+
+/// Formats a signed duration with a word instead of the sign, for example as ` (5m 55s early)`.
+fn describe_offset(order: &Value, pointer: &str, [negative, positive]: [&str; 2]) -> String {
+    let Some(ms) = order.pointer(pointer).and_then(Value::as_i64) else { return String::new() };
+    format!(" ({} {})", span(order, pointer).trim_start_matches('-'), if ms < 0 { negative } else { positive })
 }
 
 fn describe_status(order: &Value) -> String {
@@ -263,4 +283,19 @@ pub fn escape(text: &str) -> String {
     }
     let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'.' | b':' | b'-');
     text.bytes().map(|b| if plain(b) { char::from(b).to_string() } else { format!("%{b:02X}") }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_ready_order_is_early_or_late() {
+        let end = |status: &str, late_ms: i64| {
+            describe_end(&json!({ "status": status, "ended_at": "noon", "took_ms": 5_000, "late_ms": late_ms }))
+        };
+        assert_eq!(end("READY", -355_000), "noon, after 5s (5m 55s early)");
+        assert_eq!(end("COLLECTED", 2_000), "noon, after 5s (2s late)");
+        assert_eq!(end("CANCELLED", -355_000), "noon, after 5s");
+    }
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, items, text};
+use super::{Failure, Out, Session, items, text, time};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Tokens {
@@ -98,9 +98,9 @@ pub(super) async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Resu
 
 pub fn list(answer: &Value) -> String {
     let row = |t: &Value| {
-        let ends = if t["ended"] == true { format!("{} (expired)", text(t, "/ends_at")) } else { text(t, "/ends_at") };
+        let ends = if t["ended"] == true { format!("{} (expired)", time(t, "/ends_at")) } else { time(t, "/ends_at") };
         let role = if t["root"] == true { "admin (root)".to_owned() } else { text(t, "/role") };
-        [text(t, "/id"), text(t, "/name"), role, text(t, "/added_at"), ends, text(t, "/last_used")]
+        [text(t, "/id"), text(t, "/name"), role, time(t, "/added_at"), ends, time(t, "/last_used")]
     };
     table(["TOKEN", "NAME", "ROLE", "ADDED", "EXPIRES", "LAST USED (HOUR)"], items(answer).iter().map(row))
 }
@@ -110,7 +110,7 @@ fn added(t: &Value) -> String {
         ("id", text(t, "/id")),
         ("name", text(t, "/name")),
         ("role", text(t, "/role")),
-        ("expires", text(t, "/ends_at")),
+        ("expires", time(t, "/ends_at")),
     ]);
     match t["token"].as_str() {
         Some(token) => format!("{what}token  {token}\nStore it now: it can't be shown again.\n"),

@@ -1,0 +1,38 @@
+//! Formats times for people, in this machine's time zone. A time never contains a space, so that `awk` can still split tables.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use serde_json::Value;
+
+use crate::clock::wall_ms;
+use crate::web::parse_rfc3339;
+
+/// Formats the RFC 3339 time at `pointer`. Other values are formatted as by `text`.
+pub fn time(value: &Value, pointer: &str) -> String {
+    let at_ms = value.pointer(pointer).and_then(Value::as_str).and_then(parse_rfc3339);
+    at_ms.map_or_else(|| super::text(value, pointer), format_wall)
+}
+
+/// Formats milliseconds since 1970 as `19:04:31` for today, and as `2026-07-28T19:04` for other days.
+pub fn format_wall(at_ms: u64) -> String {
+    format_in(&TimeZone::system(), at_ms, wall_ms())
+}
+
+fn format_in(zone: &TimeZone, at_ms: u64, now_ms: u64) -> String {
+    let stamp = |ms: u64| i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    let [at, now] = [at_ms, now_ms].map(|ms| zone.to_datetime(stamp(ms).unwrap_or(Timestamp::MAX)));
+    at.strftime(if at.date() == now.date() { "%H:%M:%S" } else { "%Y-%m-%dT%H:%M" }).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn date_is_omitted_only_on_same_local_day() {
+        let (zone, ms) = (TimeZone::get("America/Chicago").unwrap(), |text| parse_rfc3339(text).unwrap());
+        let format = |at| format_in(&zone, ms(at), ms("2026-07-28T18:00:00Z"));
+        assert_eq!(format("2026-07-29T00:04:31.999Z"), "19:04:31");
+        assert_eq!(format("2026-07-28T04:00:00Z"), "2026-07-27T23:00");
+    }
+}
