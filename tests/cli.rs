@@ -217,6 +217,8 @@ fn exit_code_distinguishes_refusal_usage_error_and_unreachable_api() {
         assert!(nobody.stderr.contains("--api URL"), "{}", nobody.stderr);
         assert!(!nobody.stderr.contains("Error"), "{}", nobody.stderr);
     }
+    let with_tls = ctl(&kitchen.api().replace("http:", "https:"), &["status"]);
+    assert!(with_tls.stderr.contains("write http:// instead"), "{}", with_tls.stderr);
     let both = format!("{},{}", free_address(), kitchen.api());
     assert_eq!(ctl(&both, &["status"]).code(), 0, "ctl must try the next replica");
 }
@@ -269,6 +271,7 @@ fn health_exit_code_distinguishes_readiness_from_liveness() {
     let url = kitchen.api();
     let well = health(&[&url]);
     assert_eq!((well.code(), well.stdout.as_str(), well.stderr.as_str()), (0, "", ""));
+    assert_eq!(health(&[&kitchen.node.api]).code(), 0, "the scheme is optional");
     let nobody = health(&[&format!("http://{}", free_address())]);
     assert!(nobody.code() == 1 && nobody.stderr.contains("readyz"), "{}", nobody.stderr);
     // Two of the three nodes never start. The third one is alive, but not ready to process requests.

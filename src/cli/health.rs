@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
 
 use tokio::time::timeout;
 
+use super::ctl::{hint_for_connection, with_scheme};
 use crate::mqtt::{Client, Error, Event, Options};
 use crate::tls::Dialer;
 
@@ -15,7 +16,7 @@ const ERROR_CHARS_MAX: usize = 500;
 
 #[derive(clap::Args)]
 pub struct Args {
-    /// URL to check: http(s)://host:port of a controller or backend, or mqtt(s)://host:port of a broker
+    /// URL to check: [http(s)://]host:port of a controller or backend, or mqtt(s)://host:port of a broker
     url: String,
     /// CA certificate (PEM) to trust for https and mqtts [default: system trust store]
     #[arg(long, value_name = "FILE")]
@@ -30,20 +31,28 @@ pub struct Args {
 
 /// Checks the URL once. If the server is not healthy, the error contains its response.
 pub async fn run(args: Args) -> Result<()> {
-    if args.url.starts_with("mqtt") {
+    if args.url.starts_with("mqtt") && args.url.contains("://") {
         return broker(&args).await;
     }
     let path = if args.live { "livez" } else { "readyz" };
-    let url = format!("{}/{path}", args.url.trim_end_matches('/'));
+    let url = format!("{}/{path}", with_scheme(&args.url));
     let dialer = Dialer::towards([url.as_str()], args.ca.as_deref())?;
     let client = dialer.http().timeout(Duration::from_secs(args.limit)).build()?;
-    let answer = client.get(&url).send().await.with_context(|| url.clone())?;
+    let answer = client.get(&url).send().await.map_err(|error| add_hint(&url, error))?;
     let status = answer.status();
     if status.is_success() {
         return Ok(());
     }
     let text: String = answer.text().await.unwrap_or_default().chars().take(ERROR_CHARS_MAX).collect();
     bail!("{url}: {status}: {}", text.trim())
+}
+
+fn add_hint(url: &str, error: reqwest::Error) -> anyhow::Error {
+    let cause = anyhow!(error).root_cause().to_string();
+    anyhow!(
+        "{url}: {cause}; {}",
+        hint_for_connection(&cause).unwrap_or("check the address, and that the server is running")
+    )
 }
 
 /// Checks a broker. A refused login also counts as healthy, because it proves that the broker speaks TLS and MQTT.

@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::kitchen::text::escape_controls;
 use crate::tls::Dialer;
 
-use super::failure::Failure;
+use super::failure::{Failure, hint_for_connection};
 
 /// Request timeout. Must exceed the long-poll timeout of `ctl events`.
 const TIMEOUT: Duration = Duration::from_secs(40);
@@ -191,5 +191,6 @@ fn cause(error: &reqwest::Error) -> String {
     while let Some(inner) = cause.source() {
         cause = inner;
     }
-    escape_controls(&cause.to_string())
+    let cause = escape_controls(&cause.to_string());
+    hint_for_connection(&cause).map(|hint| format!("{cause}; {hint}")).unwrap_or(cause)
 }

@@ -1,4 +1,4 @@
-//! Errors from `brigade ctl`. Where the user can fix the problem, the message ends with a hint.
+//! Errors from `brigade ctl`. Every message ends with a next step.
 
 use std::io;
 use std::path::PathBuf;
@@ -48,7 +48,7 @@ pub enum Failure {
     #[error("{0}. Set the CA certificate with --ca FILE or BRIGADE_CA")]
     Authority(#[from] tls::Error),
     /// The token can't be read.
-    #[error("the token in {} can't be used: {why}", .path.display())]
+    #[error("the token in {} can't be used: {why}. Check the file, or set BRIGADE_TOKEN", .path.display())]
     TokenFile { path: PathBuf, why: String },
     /// An exported food-safety file failed verification.
     #[error("{file}: {why}. Export the records again, and compare the files", file = file.display())]
@@ -72,10 +72,10 @@ pub enum Failure {
     #[error("{0}")]
     Enrol(String),
     /// A file operation failed.
-    #[error("{path}: {why}", path = path.display())]
+    #[error("{path}: {why}\nHint: {}", hint_for_file(.why), path = path.display())]
     File { path: PathBuf, why: io::Error },
     /// The output can't be written.
-    #[error("the output can't be written: {0}")]
+    #[error("the output can't be written: {0}. Check that the disk is not full")]
     Output(#[from] io::Error),
 }
 
@@ -92,7 +92,7 @@ impl std::fmt::Display for Refused {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let text = |name: &str| escape_controls(self.problem[name].as_str().unwrap_or_default());
         write!(f, "{}: {}", text("title"), text("detail"))?;
-        hint(&self.word).map_or(Ok(()), |hint| write!(f, "\nHint: {hint}"))
+        write!(f, "\nHint: {}", hint(&self.word).unwrap_or_else(|| hint_for_status(&self.problem["status"])))
     }
 }
 
@@ -134,6 +134,24 @@ impl Failure {
 fn hint(word: &str) -> Option<&'static str> {
     match word {
         "unknown-order" => Some("brigade ctl orders list --status all"),
+        "unknown-pizza" | "nothing-to-remake" | "point-of-no-return" | "not-ready" | "order-state" => {
+            Some("brigade ctl orders show ID lists the order's pizzas and their states")
+        }
+        "order-ended" | "idempotency-key-reused" => Some("use another --id, or omit it"),
+        "sold-out" | "not-on-menu" | "unknown-option" => Some("brigade ctl menu"),
+        "device-state" | "kind-changed" => Some("brigade ctl devices show ID"),
+        "kitchen-out-of-order" => Some("brigade ctl devices shows which devices are down"),
+        "kitchen-draining" => Some("to accept orders again, run brigade ctl undrain"),
+        "capacity-exceeded" => Some("brigade ctl quote RECIPE shows when an order would be ready"),
+        "unknown-webhook" => Some("brigade ctl webhooks list"),
+        "unknown-delivery" => Some("brigade ctl webhooks deliveries ID"),
+        "events-gone" => Some("omit --after to start with the oldest stored event"),
+        "outcome-unknown" | "time-limit" => Some("before you try again, check brigade ctl audit for the request"),
+        "unknown-route" | "method-not-allowed" => Some("check --api, and that ctl is not newer than the replicas"),
+        "foreign-origin" => Some("use an IP address in --api"),
+        "too-many-requests" | "too-many-streams" => Some("wait a few seconds, and try again"),
+        "storage" | "storage-low" => Some("check the disk of each replica; see docs/operate/runbook.md"),
+        "rules-too-old" | "members-unchanged" | "no-such-voter" => Some("brigade ctl cluster lists the replicas"),
         "unknown-recipe" | "no-such-recipe" => Some("brigade ctl recipes list"),
         "unknown-device" => Some("brigade ctl devices list"),
         "unknown-incident" => Some("brigade ctl incidents list"),
@@ -152,5 +170,41 @@ fn hint(word: &str) -> Option<&'static str> {
             Some("brigade ctl cluster status shows which replicas are up")
         }
         _ => None,
+    }
+}
+
+fn hint_for_status(status: &Value) -> &'static str {
+    match status.as_u64() {
+        Some(500..) => "try again; if this persists, check the replicas with brigade ctl cluster",
+        Some(_) | None => "add --help to the command to see the values that it accepts",
+    }
+}
+
+fn hint_for_file(error: &io::Error) -> &'static str {
+    match error.kind() {
+        io::ErrorKind::AlreadyExists => "choose another name, or move the file away",
+        io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof => "correct the file's content",
+        _ => "check the path, its permissions and the free disk space",
+    }
+}
+
+/// Returns a next step for a connection error whose text is hard to understand.
+pub fn hint_for_connection(cause: &str) -> Option<&'static str> {
+    let hints = [
+        ("InvalidContentType", "this port does not use TLS: write http:// instead of https://"),
+        ("invalid HTTP version", "this port may require TLS: write https:// instead of http://"),
+        ("UnknownIssuer", "set the kitchen's CA certificate with --ca FILE"),
+    ];
+    hints.into_iter().find(|(text, _)| cause.contains(text)).map(|(_, hint)| hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn refusal_of_unknown_type_still_has_hint() {
+        let refuse = |status| Failure::refused(serde_json::json!({ "type": "new", "status": status })).to_string();
+        assert!(refuse(503).contains("Hint: try again") && refuse(422).contains("Hint: add --help"));
     }
 }

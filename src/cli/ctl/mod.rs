@@ -40,6 +40,7 @@ mod webhooks;
 
 pub(super) use confirm::Confirm;
 pub(super) use enrol::{passwords::Passwords, rules::rules as broker_rules};
+pub(super) use failure::hint_for_connection;
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -254,7 +255,7 @@ fn dialer(urls: &[String], ca: Option<&Path>) -> Result<Dialer, Failure> {
     Ok(Dialer::towards(urls.iter().map(String::as_str), ca)?)
 }
 
-fn with_scheme(url: &str) -> String {
+pub(super) fn with_scheme(url: &str) -> String {
     let url = url.trim_end_matches('/');
     if url.contains("://") { url.to_owned() } else { format!("http://{url}") }
 }
