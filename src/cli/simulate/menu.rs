@@ -1,7 +1,7 @@
 //! The menu for a simulation: the built-in menu, the reference set, or recipes from a file.
 
 use anyhow::{Context, Result, bail};
-use serde::Deserialize;
+use serde_json::{Map, Value, json};
 
 use crate::kitchen::Recipe;
 use crate::kitchen::recipe::built_in_menu;
@@ -10,7 +10,12 @@ use crate::simulate::arrivals::reference_menu;
 /// Number of pizzas in the reference set.
 const REFERENCE: usize = 150;
 
+/// Explains the shortest valid menu file.
+const FORMAT: &str = "write each recipe as [[menu.recipes]] with id, prep_s, bake_s and finish_s, \
+                      or use the output of `brigade ctl --json recipes list`";
+
 /// Source of the recipes.
+#[derive(Clone)]
 pub enum Menu {
     /// The menu that a new kitchen starts with.
     BuiltIn,
@@ -18,17 +23,6 @@ pub enum Menu {
     Reference,
     /// Recipes from a file or a kitchen.
     Given(Vec<Recipe>),
-}
-
-/// A recipe file. Other sections are ignored, so a controller's configuration file also works.
-#[derive(Deserialize)]
-struct File {
-    menu: Section,
-}
-
-#[derive(Deserialize)]
-struct Section {
-    recipes: Vec<Recipe>,
 }
 
 impl Menu {
@@ -46,10 +40,15 @@ impl Menu {
         }
     }
 
+    /// Parses TOML or JSON. Other sections are ignored, so a controller's configuration file also works.
     fn parse(text: &str) -> Result<Self> {
-        let file: File = toml::from_str(text)
-            .context("recipes must be written as [[menu.recipes]]; see docs/reference/configuration.md")?;
-        Self::given(file.menu.recipes)
+        let file: Value = match text.trim_start().starts_with('{') {
+            true => serde_json::from_str(text).context(FORMAT)?,
+            false => toml::from_str(text).context(FORMAT)?,
+        };
+        let recipes = file.pointer("/menu/recipes").or(file.get("items")).and_then(Value::as_array).context(FORMAT)?;
+        let parse = |(n, recipe)| parse_recipe(recipe).with_context(|| format!("recipe {} ({FORMAT})", n + 1));
+        Self::given(recipes.iter().enumerate().map(parse).collect::<Result<_>>()?)
     }
 
     /// Returns a menu with the given recipes, or an error if any of them is invalid.
@@ -83,5 +82,54 @@ impl Menu {
             Self::Given(recipes) if recipes.len() == 1 => "menu with one recipe".to_owned(),
             Self::Given(recipes) => format!("menu with {} recipes", recipes.len()),
         }
+    }
+}
+
+/// Parses a recipe whose times can be in seconds. Fields that matter little for planning default to those of the built-in menu.
+fn parse_recipe(recipe: &Value) -> Result<Recipe> {
+    let mut fields = recipe.as_object().context("it is not a table")?.clone();
+    for step in ["prep", "transfer", "bake", "window", "stale", "finish"] {
+        convert_seconds(&mut fields, step)?;
+    }
+    let (id, usual) = (fields.get("id").context("it has no id")?.clone(), built_in_menu().remove(0));
+    let times = [("transfer_ms", usual.transfer_ms), ("window_ms", usual.window_ms), ("stale_ms", usual.stale_ms)];
+    let names = [("title", id.clone()), ("oven_program", id)];
+    for (name, value) in times.map(|(name, ms)| (name, json!(ms))).into_iter().chain(names) {
+        fields.entry(name).or_insert(value);
+    }
+    Ok(serde_json::from_value(fields.into())?)
+}
+
+/// Replaces a field such as `bake_s` with `bake_ms`.
+fn convert_seconds(fields: &mut Map<String, Value>, step: &str) -> Result<()> {
+    let Some(seconds) = fields.remove(&format!("{step}_s")) else { return Ok(()) };
+    let seconds =
+        seconds.as_f64().filter(|s| *s > 0.0).with_context(|| format!("{step}_s must be a positive number"))?;
+    if fields.insert(format!("{step}_ms"), json!((seconds * 1_000.0).round() as u64)).is_some() {
+        bail!("it has both {step}_s and {step}_ms: remove one");
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TONNO: &str = "[[menu.recipes]]\nid = 'tonno'\nprep_s = 50\nbake_s = 90.5\nfinish_s = 30\n";
+
+    #[test]
+    fn menu_accepts_seconds_with_defaults_and_json_from_ctl() {
+        let tonno = Menu::parse(TONNO).unwrap().recipes(None, 0).remove(0);
+        assert_eq!((tonno.prep_ms, tonno.bake_ms, tonno.window_ms), (50_000, 90_500, 60_000));
+        let listed = json!({ "items": built_in_menu() }).to_string();
+        assert_eq!(Menu::parse(&listed).unwrap().recipes(None, 0), built_in_menu());
+    }
+
+    #[test]
+    fn menu_rejects_ambiguous_and_unknown_times() {
+        let error = |more: &str| format!("{:#}", Menu::parse(&format!("{TONNO}{more}")).err().unwrap());
+        assert!(error("bake_ms = 1").contains("both bake_s and bake_ms"));
+        assert!(error("window_s = -1").contains("window_s must be a positive number"));
+        assert!(error("bake_min = 1").contains("prep_s, bake_s and finish_s"));
     }
 }
