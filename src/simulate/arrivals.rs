@@ -1,10 +1,13 @@
 //! Generates the orders for a simulation: as one initial batch, at random with a peak period, or from a file.
 
+use std::ops::Range;
+
 use crate::kitchen::recipe::Gates;
 use crate::kitchen::{Millis, Recipe, RecipeId};
 
 use super::chance::Chance;
 use super::plan::{Arrival, BadPlan};
+use super::time_of_day::{self, DAY_MS};
 
 /// Returns single-pizza orders that all arrive at the start, cycling through the menu.
 pub fn at_once(menu: &[Recipe], pizzas: usize, promise_ms: Option<Millis>) -> Vec<Arrival> {
@@ -51,7 +54,7 @@ pub struct Rate {
     pub pizzas_per_hour: f64,
     /// Length of the ordering period.
     pub span_ms: Millis,
-    /// Rate multiplier for the middle third of `span_ms`.
+    /// Rate multiplier during the peak.
     pub peak: f64,
     /// Maximum number of pizzas in an order.
     pub items_max: u64,
@@ -59,6 +62,11 @@ pub struct Rate {
 
 /// Returns orders that arrive independently of each other (a Poisson process), with a peak in the middle third of the time.
 pub fn at_rate(menu: &[Recipe], rate: Rate, seed: u64) -> Vec<Arrival> {
+    at_rate_with_peak(menu, rate, rate.span_ms / 3..2 * rate.span_ms / 3, seed)
+}
+
+/// Like `at_rate`, with the peak in the given period since the start.
+pub fn at_rate_with_peak(menu: &[Recipe], rate: Rate, peak: Range<Millis>, seed: u64) -> Vec<Arrival> {
     let mut chance = Chance::new(seed ^ 0x5EED_0F0D_DE55);
     let items_mean = (1 + rate.items_max) as f64 / 2.0;
     let orders_per_ms = rate.pizzas_per_hour / items_mean / 3_600_000.0;
@@ -70,7 +78,7 @@ pub fn at_rate(menu: &[Recipe], rate: Rate, seed: u64) -> Vec<Arrival> {
         if at >= rate.span_ms {
             return arrivals;
         }
-        let in_peak = (rate.span_ms / 3..2 * rate.span_ms / 3).contains(&at);
+        let in_peak = peak.contains(&at);
         let now = orders_per_ms * if in_peak { rate.peak } else { 1.0 };
         if chance.unit() < now / most {
             let count = chance.between(1, rate.items_max);
@@ -80,24 +88,60 @@ pub fn at_rate(menu: &[Recipe], rate: Rate, seed: u64) -> Vec<Arrival> {
     }
 }
 
-/// Parses orders, one per line: `seconds recipe[,recipe…] [promise_seconds] [priority]`. `#` begins a comment.
-pub fn from_text(text: &str, menu: &[Recipe]) -> Result<Vec<Arrival>, BadPlan> {
-    let mut arrivals = Vec::new();
-    for (number, line) in text.lines().enumerate() {
-        let line = line.split('#').next().unwrap_or("").trim();
-        if !line.is_empty() {
-            let arrival = from_line(line, menu).map_err(|why| BadPlan(format!("line {}: {why}", number + 1)))?;
-            arrivals.push(arrival);
+/// Returns `percent` percent as many orders, by dropping or copying random ones. A copy arrives up to ten minutes after its original.
+pub fn scale(arrivals: Vec<Arrival>, percent: u32, seed: u64) -> Vec<Arrival> {
+    let mut chance = Chance::new(seed ^ 0x5CA1_ED00);
+    let mut scaled = Vec::new();
+    for arrival in arrivals {
+        for copy in 0..percent / 100 + u32::from(chance.happens(u64::from(percent % 100) * 10)) {
+            let delay = if copy == 0 { 0 } else { chance.between(0, 600_000) };
+            scaled.push(Arrival { at: arrival.at + delay, ..arrival.clone() });
         }
     }
-    arrivals.sort_by_key(|a: &Arrival| a.at);
+    scaled.sort_by_key(|a| a.at);
+    scaled
+}
+
+/// Parses orders, one per line: `time recipe[,recipe…] [promise_seconds] [priority]`. `#` begins a comment. The time is a number of
+/// seconds or a time of day. With times of day, the run starts at the first order.
+pub fn from_text(text: &str, menu: &[Recipe]) -> Result<Vec<Arrival>, BadPlan> {
+    let (mut arrivals, has_times_of_day) = parse_lines(text, menu)?;
+    let start = arrivals.first().filter(|_| has_times_of_day).map_or(0, |a| a.at);
+    arrivals.iter_mut().for_each(|a| a.at -= start);
     Ok(arrivals)
+}
+
+/// Returns the time of day of the first order. None if the text is invalid or uses seconds.
+pub fn find_start(text: &str, menu: &[Recipe]) -> Option<Millis> {
+    let (arrivals, has_times_of_day) = parse_lines(text, menu).ok()?;
+    arrivals.first().filter(|_| has_times_of_day).map(|a| a.at)
+}
+
+/// Returns the sorted orders, and whether they have times of day.
+fn parse_lines(text: &str, menu: &[Recipe]) -> Result<(Vec<Arrival>, bool), BadPlan> {
+    let (mut arrivals, mut has_times_of_day) = (Vec::<Arrival>::new(), None);
+    let lines = text.lines().map(|line| line.split('#').next().unwrap_or("").trim());
+    for (number, line) in lines.enumerate().filter(|(_, line)| !line.is_empty()) {
+        let bad = |why: String| BadPlan(format!("line {}: {why}", number + 1));
+        let mut arrival = from_line(line, menu).map_err(bad)?;
+        let is_time_of_day = line.split_whitespace().next().is_some_and(|time| time.contains(':'));
+        if *has_times_of_day.get_or_insert(is_time_of_day) != is_time_of_day {
+            return Err(bad("use either seconds or times of day in all lines".to_owned()));
+        }
+        // A time more than 12 hours before that of the previous line belongs to the next day.
+        while is_time_of_day && arrivals.last().is_some_and(|last| arrival.at + DAY_MS / 2 < last.at) {
+            arrival.at += DAY_MS;
+        }
+        arrivals.push(arrival);
+    }
+    arrivals.sort_by_key(|a| a.at);
+    Ok((arrivals, has_times_of_day == Some(true)))
 }
 
 fn from_line(line: &str, menu: &[Recipe]) -> Result<Arrival, String> {
     let words: Vec<&str> = line.split_whitespace().collect();
     let [at, items, rest @ ..] = words.as_slice() else {
-        return Err("use: seconds recipe[,recipe] [promise_seconds] [priority]".to_owned());
+        return Err("use: time recipe[,recipe] [promise_seconds] [priority]".to_owned());
     };
     let seconds = |text: &str| {
         let seconds = text.parse::<f64>().ok().filter(|s| (0.0..=1e7).contains(s));
@@ -109,7 +153,7 @@ fn from_line(line: &str, menu: &[Recipe]) -> Result<Arrival, String> {
     };
     Ok(Arrival {
         is_for_later: false,
-        at: seconds(at)?,
+        at: if at.contains(':') { time_of_day::parse(at)? } else { seconds(at)? },
         items: items.split(',').map(recipe).collect::<Result<_, _>>()?,
         promise_ms: rest.first().map(|text| seconds(text)).transpose()?,
         priority: match rest.get(1) {
@@ -133,6 +177,28 @@ mod tests {
         assert_eq!((arrivals[1].promise_ms, arrivals[1].priority), (Some(1_200_000), 5));
         let wrong = from_text("0 margherita\n5 hawaii", &menu).unwrap_err();
         assert_eq!(wrong.to_string(), "line 2: \"hawaii\" is not on the menu");
+    }
+
+    #[test]
+    fn from_text_accepts_times_of_day_across_midnight() {
+        let (menu, text) =
+            (built_in_menu(), "# Friday: late\n23:50 funghi\n23:40:30 funghi\n00:10 diavola\n0:20 funghi");
+        let times: Vec<Millis> = from_text(text, &menu).unwrap().iter().map(|a| a.at).collect();
+        assert_eq!(times, [0, 570_000, 1_770_000, 2_370_000]);
+        assert_eq!(find_start(text, &menu).map(time_of_day::format), Some("23:40".to_owned()));
+        assert_eq!(find_start("90 funghi", &menu), None);
+        let mixed = from_text("19:00 funghi\n90 funghi", &menu).unwrap_err();
+        assert_eq!(mixed.to_string(), "line 2: use either seconds or times of day in all lines");
+    }
+
+    #[test]
+    fn scale_adds_or_drops_orders() {
+        let arrivals = at_once(&built_in_menu(), 1_000, None);
+        assert_eq!(scale(arrivals.clone(), 100, 1), arrivals);
+        for (percent, expected) in [(50, 450..550), (130, 1_250..1_350), (200, 2_000..2_001)] {
+            let scaled = scale(arrivals.clone(), percent, 1);
+            assert!(expected.contains(&scaled.len()) && scaled.is_sorted_by_key(|a| a.at), "{percent}");
+        }
     }
 
     #[test]

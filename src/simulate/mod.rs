@@ -13,6 +13,7 @@ pub mod result;
 mod run;
 #[cfg(test)]
 mod tests;
+pub mod time_of_day;
 mod world;
 
 pub use plan::{BadPlan, LinePlan, Plan};
