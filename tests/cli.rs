@@ -6,6 +6,8 @@
 mod backend;
 #[path = "support/process.rs"]
 mod process;
+#[path = "cli/simulate.rs"]
+mod simulate;
 
 use std::path::PathBuf;
 

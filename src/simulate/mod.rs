@@ -5,7 +5,9 @@
 //! seed always give the same result.
 
 pub mod arrivals;
+pub mod batch;
 pub mod chance;
+pub mod compare;
 mod machine;
 pub mod picture;
 pub mod plan;
@@ -18,4 +20,4 @@ mod world;
 
 pub use plan::{BadPlan, LinePlan, Plan};
 pub use result::Outcome;
-pub use run::{run, run_watched};
+pub use run::{run, run_while};

@@ -4,16 +4,21 @@
 //! no library is needed. A white background keeps it readable in dark mode.
 
 mod chart;
+mod comparison;
 mod ready;
+mod waits;
 
 use crate::kitchen::Millis;
 use crate::kitchen::report::Job;
 
 use super::plan::Plan;
 use super::result::Outcome;
+use super::time_of_day;
+
+pub use comparison::draw_comparison;
 
 /// Space to the left of the charts, for names.
-const LEFT: f64 = 92.0;
+const LEFT: f64 = 170.0;
 /// Space to the right of the charts.
 const RIGHT: f64 = 24.0;
 /// Height of the title and the legend.
@@ -70,6 +75,11 @@ impl Scale {
 
 /// Draws a run, with a title.
 pub fn svg(title: &str, plan: &Plan, outcome: &Outcome) -> String {
+    draw_timeline(title, None, plan, outcome)
+}
+
+/// Draws a run. If `start_ms` gives the time of day of its start, the axes show times of day.
+pub fn draw_timeline(title: &str, start_ms: Option<Millis>, plan: &Plan, outcome: &Outcome) -> String {
     let scale = Scale::of(outcome);
     let rows = chart::rows(plan);
     let chart_bottom = TOP + ROW * rows.len() as f64;
@@ -84,9 +94,9 @@ pub fn svg(title: &str, plan: &Plan, outcome: &Outcome) -> String {
     page += &text(LEFT, 20.0, "start", "font-size=\"15\" font-weight=\"bold\"", title);
     page += &legend();
     page += &chart::draw(&rows, outcome, scale);
-    page += &time_axis(scale, TOP, chart_bottom);
+    page += &time_axis(scale, start_ms, TOP, chart_bottom);
     page += &ready::draw(outcome, scale, ready_top);
-    page += &time_axis(scale, ready_top, ready_top + READY);
+    page += &time_axis(scale, start_ms, ready_top, ready_top + READY);
     page + "</svg>\n"
 }
 
@@ -104,16 +114,18 @@ fn legend() -> String {
 }
 
 /// Draws the vertical grid lines of a chart, with time labels below them.
-fn time_axis(scale: Scale, top: f64, bottom: f64) -> String {
+fn time_axis(scale: Scale, start_ms: Option<Millis>, top: f64, bottom: f64) -> String {
     let step = scale.minutes_between_marks();
     let mut drawn = String::new();
     for minute in (0..=scale.until / 60_000).step_by(step as usize) {
         let x = scale.x(minute * 60_000);
         drawn += &line(x, top, x, bottom + 4.0, "#00000022");
-        drawn += &text(x, bottom + 16.0, "middle", "", &minute.to_string());
+        let label = start_ms.map_or(minute.to_string(), |start| time_of_day::format(start + minute * 60_000));
+        drawn += &text(x, bottom + 16.0, "middle", "", &label);
     }
     drawn += &line(LEFT, bottom, LEFT + scale.width, bottom, "#666666");
-    drawn + &text(LEFT + scale.width / 2.0, bottom + 32.0, "middle", "", "minutes from the start")
+    let unit = if start_ms.is_some() { "time of day" } else { "minutes from the start" };
+    drawn + &text(LEFT + scale.width / 2.0, bottom + 32.0, "middle", "", unit)
 }
 
 fn line(x1: f64, y1: f64, x2: f64, y2: f64, colour: &str) -> String {

@@ -188,6 +188,11 @@ impl Plan {
             seed: 1,
         }
     }
+
+    /// Returns the number of pizzas in all orders.
+    pub fn count_pizzas(&self) -> u64 {
+        self.arrivals.iter().map(|arrival| arrival.items.len() as u64).sum()
+    }
 }
 
 #[cfg(test)]

@@ -46,6 +46,8 @@ pub struct OrderResult {
     pub first_packed_at: Option<Millis>,
     /// 95th percentile of `ready_at`, as quoted on arrival. The kitchen records it for at most one order per second.
     pub quoted_p95_at: Option<Millis>,
+    /// True if the order was meant to be ready at its promised time, and not before.
+    pub is_for_later: bool,
 }
 
 impl OrderResult {
@@ -145,6 +147,7 @@ impl Tally {
                         pizzas,
                         first_packed_at: None,
                         quoted_p95_at,
+                        is_for_later: arrival.is_for_later,
                     },
                 );
             }

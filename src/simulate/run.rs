@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
+use std::ops::ControlFlow;
 
 use crate::kitchen::rows::{self, InMemory};
 use crate::kitchen::{
@@ -60,23 +61,23 @@ struct Simulation<'a> {
 
 /// Simulates a plan.
 pub fn run(plan: &Plan) -> Outcome {
-    run_watched(plan, &mut |_, _| {})
+    run_while(plan, &mut |_| ControlFlow::Continue(())).expect("only the watch cancels a run")
 }
 
-/// Simulates a plan, and regularly calls `watch` with the simulated time and the number of packed pizzas.
-pub fn run_watched(plan: &Plan, watch: &mut dyn FnMut(Millis, u64)) -> Outcome {
+/// Simulates a plan, and regularly calls `watch` with the number of packed pizzas. Returns None if `watch` cancels the run.
+pub fn run_while(plan: &Plan, watch: &mut dyn FnMut(u64) -> ControlFlow<()>) -> Option<Outcome> {
     let mut sim = Simulation::new(plan);
     sim.open();
     let last = plan.arrivals.iter().map(|a| a.at).max().unwrap_or(0);
     let mut steps = 0u64;
     while sim.is_busy() && sim.now < last + RUN_LIMIT_MS && sim.step() {
         steps += 1;
-        if steps.is_multiple_of(4_096) {
-            watch(sim.now, sim.kitchen.meta().packed);
+        if steps.is_multiple_of(128) {
+            watch(sim.kitchen.meta().packed).continue_value()?;
         }
     }
     let Simulation { kitchen, world, tally, now, .. } = sim;
-    tally.into_outcome(plan, &kitchen, world.spans, now)
+    Some(tally.into_outcome(plan, &kitchen, world.spans, now))
 }
 
 impl<'a> Simulation<'a> {

@@ -1,25 +1,47 @@
 //! Arguments of `brigade simulate`, and functions that convert them to the simulation's units.
 
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
+
+use jiff::tz::TimeZone;
 
 use crate::kitchen::Millis;
 use crate::kitchen::recipe::{BURN_PRICE, BURN_PRICE_MAX, NMinusOne, Settings};
-use crate::simulate::LinePlan;
+use crate::simulate::compare::Prices;
 use crate::simulate::plan::Failures;
+use crate::simulate::{LinePlan, time_of_day};
+
+use super::replay::{Day, parse_zone};
+
+/// Valid values of `--demand`.
+pub const DEMAND_PERCENT: RangeInclusive<i64> = 10..=300;
 
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
-    /// Numbers of before-oven robots, ovens and after-oven robots, separated by slashes
+    /// Your line, as prep robots/ovens/finishing robots [default: the replayed kitchen's, or 2/4/2]
     ///
     /// For example, 2/4x2/2 gives each oven two slots, and 2/4/2/3 adds three cameras.
     ///
     /// 2/1c150:45:30/2 has one conveyor oven. Every pizza bakes for 150 s, follows the previous one after at least 45 s, and must be taken
     /// within 30 s.
-    #[arg(long, value_name = "LINE", default_value = "2/4/2", value_delimiter = ',')]
+    #[arg(long, value_name = "LINE", num_args = 1.., value_delimiter = ',')]
     line: Vec<LinePlan>,
     /// Additional line layouts to compare, such as 2/5/2,3/4/2
-    #[arg(long, value_name = "LINES", value_delimiter = ',')]
+    #[arg(long, value_name = "LINES", num_args = 1.., value_delimiter = ',')]
     compare: Vec<LinePlan>,
+    /// Find the smallest line for this many pizzas an hour
+    ///
+    /// With --line, the search only adds devices to that line.
+    #[arg(long, value_name = "PIZZAS", group = "source", value_parser = within::<1, 1_000>)]
+    pub reach: Option<f64>,
+    /// Require this share of orders to be on time
+    #[arg(long, value_name = "PERCENT", default_value = "90", value_parser = within::<1, 100>)]
+    pub on_time: f64,
+    /// Set prices, such as prep=30000,oven=9000,finish=25000,late=5
+    ///
+    /// Each price is optional, and "late" is the cost of one late order. With prices, the cheapest sufficient line wins.
+    #[arg(long, value_name = "PRICES")]
+    pub price: Option<Prices>,
     /// Policy for limiting oven occupancy to tolerate a robot failure
     ///
     /// To compare several policies, separate them with commas.
@@ -29,14 +51,15 @@ pub struct Args {
     #[arg(long, value_name = "PIZZAS", default_value_t = BURN_PRICE,
         value_parser = clap::value_parser!(u32).range(1..=i64::from(BURN_PRICE_MAX)))]
     pub burn_price: u32,
-    /// Menu to use: built-in, reference, or a TOML file [default: built-in]
+    /// Menu to use: built-in, reference, or a file [default: built-in]
     ///
-    /// The reference menu has 150 recipes with random times, which depend on the seed. A file must contain [[menu.recipes]].
+    /// The reference menu has 150 recipes with random times, which depend on the seed. A TOML file needs [[menu.recipes]] with id,
+    /// prep_s, bake_s and finish_s. The output of "brigade ctl --json recipes list" also works.
     #[arg(long, value_name = "MENU")]
     pub menu: Option<String>,
     /// Read the orders from this file, one per line
     ///
-    /// The format is "seconds recipe[,recipe] [promise_seconds] [priority]".
+    /// The format is "time recipe[,recipe] [promise_seconds] [priority]". The time is a time of day, such as 19:00, or a number of seconds.
     #[arg(long, value_name = "FILE", group = "source")]
     pub orders: Option<PathBuf>,
     /// Order rate in pizzas per hour [default: 80% of the first --line's capacity]
@@ -50,12 +73,33 @@ pub struct Args {
     /// The file must contain the response to GET /v1/orders?status=all (JSON).
     #[arg(long, value_name = "FILE|URL", group = "source")]
     pub replay: Option<String>,
+    /// Replay only this day: friday, yesterday, today or 2026-07-24
+    #[arg(long, requires = "replay", conflicts_with_all = NOT_REPLAY)]
+    pub day: Option<Day>,
+    /// Read replayed orders in this time zone [default: the kitchen's, or UTC]
+    #[arg(long, value_name = "ZONE", requires = "replay", conflicts_with_all = NOT_REPLAY, value_parser = parse_zone)]
+    pub time_zone: Option<TimeZone>,
+    /// Scale the number of orders to this percentage
+    #[arg(long, value_name = "PERCENT", default_value_t = 100, conflicts_with_all = ["reach", "at_once"],
+        value_parser = clap::value_parser!(u32).range(DEMAND_PERCENT))]
+    pub demand: u32,
+    /// Start taking orders at this time of day, such as 17:00
+    #[arg(long, value_name = "TIME", value_parser = time_of_day::parse, conflicts_with_all = OTHER_SOURCES)]
+    pub from: Option<Millis>,
+    /// Stop taking orders at this time of day
+    #[arg(long, value_name = "TIME", value_parser = time_of_day::parse, requires = "from",
+        conflicts_with = "hours", conflicts_with_all = OTHER_SOURCES)]
+    pub until: Option<Millis>,
     /// Length of the ordering period, in hours
     #[arg(long, default_value = "2", value_parser = within::<0, 168>, conflicts_with_all = OTHER_SOURCES)]
     pub hours: f64,
-    /// Order rate multiplier for the middle third of the ordering period
+    /// Order rate multiplier during the peak
     #[arg(long, value_name = "TIMES", default_value = "1", value_parser = within::<0, 20>, conflicts_with_all = OTHER_SOURCES)]
     pub peak: f64,
+    /// Set the peak's times of day, such as 19:00-20:00 [default: the middle third]
+    #[arg(long, value_name = "FROM-UNTIL", value_parser = parse_period, requires_all = ["from", "peak"],
+        conflicts_with_all = OTHER_SOURCES)]
+    pub peak_at: Option<(Millis, Millis)>,
     /// Maximum number of pizzas per order
     #[arg(long, value_name = "PIZZAS", default_value_t = 3, conflicts_with_all = OTHER_SOURCES,
         value_parser = clap::value_parser!(u64).range(1..=100))]
@@ -88,14 +132,22 @@ pub struct Args {
     pub seed: u64,
     /// Number of consecutive seeds to run, starting at --seed [default: 10, or 1 if nothing is random]
     ///
-    /// The table shows averages over all seeds.
+    /// The table shows the mean and the range over all seeds.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub seeds: Option<u64>,
-    /// Draw the first run as a chart in this SVG file
+    /// Draw the comparison of all lines in this SVG file
+    ///
+    /// If there is nothing to compare, this option draws the same chart as --timeline.
+    #[arg(long, value_name = "FILE")]
+    pub svg: Option<PathBuf>,
+    /// Draw the recommended line's first run in this SVG file
     ///
     /// The chart shows what each device did, and when the orders were ready.
     #[arg(long, value_name = "FILE")]
-    pub svg: Option<PathBuf>,
+    pub timeline: Option<PathBuf>,
+    /// Print the table with all figures
+    #[arg(long)]
+    pub details: bool,
     /// Print one JSON object with all runs instead of a table
     #[arg(long)]
     pub json: bool,
@@ -103,6 +155,9 @@ pub struct Args {
 
 /// Order sources that conflict with `--hours`, `--peak` and `--items-max`.
 const OTHER_SOURCES: [&str; 3] = ["orders", "at_once", "replay"];
+
+/// Order sources that conflict with the options of `--replay`.
+const NOT_REPLAY: [&str; 4] = ["orders", "at_once", "rate", "reach"];
 
 /// Spare capacity kept in case an after-oven robot fails; see `NMinusOne`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -141,9 +196,19 @@ impl From<Policy> for NMinusOne {
 }
 
 impl Args {
-    /// Returns all lines without duplicates, in the given order.
-    pub fn lines(&self) -> Vec<LinePlan> {
-        without_duplicates(self.line.iter().chain(&self.compare))
+    /// Returns all lines without duplicates, in the given order. `recorded` is the line of the replayed kitchen.
+    pub fn lines_or(&self, recorded: Option<LinePlan>) -> Vec<LinePlan> {
+        let default = recorded.or("2/4/2".parse().ok()).filter(|_| self.line.is_empty() && !self.is_new_kitchen());
+        without_duplicates(default.iter().chain(&self.line).chain(&self.compare))
+    }
+
+    pub fn has_line(&self) -> bool {
+        !self.line.is_empty()
+    }
+
+    /// Returns true if `--reach` has no line to extend.
+    pub fn is_new_kitchen(&self) -> bool {
+        self.reach.is_some() && !self.has_line()
     }
 
     /// Returns all policies without duplicates.
@@ -178,7 +243,7 @@ impl Args {
     }
 }
 
-fn without_duplicates<'a, T: Copy + PartialEq + 'a>(all: impl Iterator<Item = &'a T>) -> Vec<T> {
+pub fn without_duplicates<'a, T: Copy + PartialEq + 'a>(all: impl Iterator<Item = &'a T>) -> Vec<T> {
     let mut once = Vec::new();
     for one in all {
         if !once.contains(one) {
@@ -191,6 +256,12 @@ fn without_duplicates<'a, T: Copy + PartialEq + 'a>(all: impl Iterator<Item = &'
 /// Converts minutes to milliseconds. Returns at least 1, because 0 means never.
 fn minutes(minutes: f64) -> Millis {
     ((minutes * 60_000.0).round() as Millis).max(1)
+}
+
+/// Parses two times of day, such as `19:00-20:00`.
+fn parse_period(text: &str) -> Result<(Millis, Millis), String> {
+    let (from, until) = text.split_once('-').ok_or("use two times of day, such as 19:00-20:00")?;
+    Ok((time_of_day::parse(from)?, time_of_day::parse(until)?))
 }
 
 /// Parses a number in the range `FROM..=TO`.

@@ -1,33 +1,37 @@
 //! Source and arrival times of the simulated orders.
 
-use anyhow::{Context, Result, bail};
+use std::ops::Range;
 
-use crate::kitchen::Recipe;
-use crate::simulate::LinePlan;
-use crate::simulate::arrivals::{Rate, at_once, at_rate, from_text};
+use anyhow::{Context, Result, bail, ensure};
+
+use crate::kitchen::{Millis, Recipe};
+use crate::simulate::arrivals::{Rate, at_once, at_rate, at_rate_with_peak, find_start, from_text};
 use crate::simulate::plan::Arrival;
+use crate::simulate::{LinePlan, time_of_day};
 
 use super::args::Args;
 use super::menu::Menu;
+use super::replay::Replayed;
 
 /// Default order rate, as a percentage of the first line's maximum throughput.
 const LOAD_PERCENT: f64 = 80.0;
 
 /// Source of the orders.
+#[derive(Clone)]
 pub enum Orders {
     /// The given number of pizzas, all ordered at the start.
     AtOnce(usize),
     /// Random orders at the given rate, derived from each run's seed.
-    AtRate(Rate),
+    AtRate(Random),
     /// Orders from a file, with the file's path and text.
     Text { path: String, text: String },
     /// Orders from a real kitchen.
-    Replay(Vec<Arrival>),
+    Replay(Replayed),
 }
 
 impl Orders {
     /// Selects the source from the arguments.
-    pub fn of(args: &Args, menu: &Menu, line: LinePlan) -> Result<Self> {
+    pub fn of(args: &Args, menu: &Menu, line: Option<LinePlan>) -> Result<Self> {
         if let Some(pizzas) = args.at_once {
             return Ok(Self::AtOnce(pizzas as usize));
         }
@@ -36,22 +40,18 @@ impl Orders {
                 std::fs::read_to_string(path).with_context(|| format!("can't read the orders {}", path.display()))?;
             return Ok(Self::Text { path: path.display().to_string(), text });
         }
-        let kept_up = limit_per_hour(&menu.recipes(None, args.seed), line);
-        Ok(Self::AtRate(Rate {
-            pizzas_per_hour: args.rate.unwrap_or(kept_up * LOAD_PERCENT / 100.0),
-            span_ms: (args.hours * 3_600_000.0) as u64,
-            peak: args.peak,
-            items_max: args.items_max,
-        }))
+        let kept_up = line.map_or(0.0, |line| limit_per_hour(&menu.recipes(None, args.seed), line));
+        Random::new(args, args.reach.or(args.rate).unwrap_or(kept_up * LOAD_PERCENT / 100.0)).map(Self::AtRate)
     }
 
     /// Returns the orders for a run.
     pub fn arrivals(&self, menu: &[Recipe], seed: u64) -> Result<Vec<Arrival>> {
         let arrivals = match self {
             Self::AtOnce(pizzas) => at_once(menu, *pizzas, None),
-            Self::AtRate(rate) => at_rate(menu, *rate, seed),
+            Self::AtRate(Random { rate, peak: None, .. }) => at_rate(menu, *rate, seed),
+            Self::AtRate(Random { rate, peak: Some(peak), .. }) => at_rate_with_peak(menu, *rate, peak.clone(), seed),
             Self::Text { path, text } => from_text(text, menu).with_context(|| format!("the orders {path}"))?,
-            Self::Replay(arrivals) => arrivals.clone(),
+            Self::Replay(replayed) => replayed.arrivals.clone(),
         };
         if arrivals.is_empty() {
             bail!("there are no orders: use a higher --rate, more --hours, or a file with orders");
@@ -67,22 +67,61 @@ impl Orders {
         }
     }
 
+    /// Returns the time of day at which the runs start, if known.
+    pub fn start_ms(&self, menu: &[Recipe]) -> Option<Millis> {
+        match self {
+            Self::AtOnce(_) => None,
+            Self::AtRate(random) => random.start_ms,
+            Self::Text { text, .. } => find_start(text, menu),
+            Self::Replay(replayed) => replayed.start_ms,
+        }
+    }
+
     /// Returns a description for the report.
     pub fn name(&self) -> String {
         match self {
             Self::AtOnce(pizzas) => format!("{pizzas} pizzas ordered at the start"),
-            Self::AtRate(rate) => {
-                let hours = rate.span_ms as f64 / 3_600_000.0;
-                let peak = if rate.peak == 1.0 {
-                    String::new()
-                } else {
-                    format!(", multiplied by {} in the middle third", rate.peak)
-                };
-                format!("{:.0} pizzas/h for {hours} h{peak}", rate.pizzas_per_hour)
-            }
+            Self::AtRate(random) => random.name(),
             Self::Text { path, .. } => format!("orders from {path}"),
-            Self::Replay(arrivals) => format!("{} orders from a real kitchen", arrivals.len()),
+            Self::Replay(replayed) => replayed.name.clone(),
         }
+    }
+}
+
+/// Parameters of random orders.
+#[derive(Clone)]
+pub struct Random {
+    pub rate: Rate,
+    /// Time of day of the start.
+    start_ms: Option<Millis>,
+    /// Period of the peak, since the start. None means the middle third.
+    peak: Option<Range<Millis>>,
+}
+
+impl Random {
+    fn new(args: &Args, pizzas_per_hour: f64) -> Result<Self> {
+        let since_start = |at| time_of_day::measure(args.from.unwrap_or(0), at);
+        let span_ms = args.until.map_or((args.hours * 3_600_000.0) as u64, since_start);
+        ensure!(args.until.is_none() || span_ms > 0, "--until equals --from: for a whole day, use --hours 24");
+        let peak = args.peak_at.map(|(from, until)| since_start(from)..since_start(until));
+        let is_inside = peak.as_ref().is_none_or(|peak| !peak.is_empty() && peak.end <= span_ms);
+        ensure!(is_inside, "--peak-at is outside the ordering period: change it, or change --from or --until");
+        let rate = Rate { pizzas_per_hour, span_ms, peak: args.peak, items_max: args.items_max };
+        Ok(Self { rate, start_ms: args.from, peak })
+    }
+
+    fn name(&self) -> String {
+        let Rate { pizzas_per_hour, span_ms, peak, .. } = self.rate;
+        let format = |period: Range<Millis>| {
+            let [from, until] =
+                [period.start, period.end].map(|at| self.start_ms.map(|start| time_of_day::format(start + at)));
+            Some(format!("from {} to {}", from?, until?))
+        };
+        let period = format(0..span_ms).unwrap_or_else(|| format!("for {} h", span_ms as f64 / 3_600_000.0));
+        let peak_period = format(self.peak.clone().unwrap_or(span_ms / 3..2 * span_ms / 3));
+        let peak_period = peak_period.unwrap_or_else(|| "in the middle third".to_owned());
+        let peak = if peak == 1.0 { String::new() } else { format!(", multiplied by {peak} {peak_period}") };
+        format!("{pizzas_per_hour:.0} pizzas/h {period}{peak}")
     }
 }
 

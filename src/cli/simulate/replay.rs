@@ -1,28 +1,25 @@
 //! Reads a real kitchen's orders from a file, or page by page from a replica. The file has the format of the kitchen's API.
 
-use std::time::Duration;
+mod calendar;
+mod devices;
+mod recording;
+mod replica;
 
 use anyhow::{Context, Result, anyhow, bail};
+use jiff::civil::Time;
+use jiff::tz::TimeZone;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 
 use crate::kitchen::Recipe;
 use crate::simulate::plan::Arrival;
-use crate::tls::Dialer;
 
-use super::super::ctl::token;
+use super::Args;
 use super::menu::Menu;
 
-/// Maximum page size of the API.
-const PAGE: usize = 500;
-
-/// Error returned when the replica is unreachable.
-#[derive(Debug, thiserror::Error)]
-#[error("{base} does not respond (use the address of a replica, such as http://127.0.0.1:7401)")]
-pub struct Unreachable {
-    base: String,
-    source: reqwest::Error,
-}
+use calendar::Calendar;
+pub use calendar::{Day, parse_zone};
+pub use recording::{Recording, Replayed};
+pub use replica::Unreachable;
 
 /// Page of orders, as returned by `GET /v1/orders`.
 #[derive(Deserialize)]
@@ -32,7 +29,7 @@ struct Page {
 }
 
 /// The order fields that the simulation needs.
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 struct Order {
     id: String,
     #[serde(default)]
@@ -45,33 +42,27 @@ struct Order {
     ready_at: Option<String>,
 }
 
-/// Menu of a kitchen, as returned by `GET /v1/recipes`.
-#[derive(Deserialize)]
-struct Recipes {
-    items: Vec<Recipe>,
+impl Order {
+    /// Returns the promised time of an order for later, and the time of placement of any other order.
+    fn find_due_time(&self) -> &str {
+        self.ready_at.as_ref().and(self.promised_at.as_deref()).unwrap_or(&self.placed_at)
+    }
+
+    fn parse_time(&self, text: &str) -> Result<u64> {
+        wall_ms(text).ok_or_else(|| anyhow!("order {}: {text:?} is not a time in UTC", self.id))
+    }
 }
 
 /// Reads orders from a file or a replica, and returns them with a menu. If `named` is None, falls back to the replica's menu, or to the
-/// built-in menu for a file. Requests to a replica use the token in BRIGADE_TOKEN.
-pub async fn read(from: &str, named: Option<Menu>) -> Result<(Menu, Vec<Arrival>)> {
-    let (menu, orders) = match from.starts_with("http://") || from.starts_with("https://") {
-        true => {
-            let token = token::find(None, std::env::var("BRIGADE_TOKEN").ok())?;
-            let replica = Replica::new(from, token.as_deref());
-            let menu = match named {
-                Some(menu) => menu,
-                None => Menu::given(replica.get::<Recipes>("/v1/recipes?consistency=stale").await?.items)?,
-            };
-            (menu, replica.orders().await?)
-        }
-        false => {
-            let text = std::fs::read_to_string(from).with_context(|| format!("can't read the orders {from}"))?;
-            let orders = from_json(&text).with_context(|| format!("the orders {from}"))?;
-            (named.unwrap_or(Menu::BuiltIn), orders)
-        }
-    };
-    let arrivals = arrivals(orders, &menu.recipes(None, 0))?;
-    Ok((menu, arrivals))
+/// built-in menu for a file.
+pub async fn read(from: &str, named: Option<Menu>, args: &Args) -> Result<(Menu, Recording)> {
+    if from.starts_with("http://") || from.starts_with("https://") {
+        return replica::read(from, named, args).await;
+    }
+    let text = std::fs::read_to_string(from).with_context(|| format!("can't read the orders {from}"))?;
+    let orders = from_json(&text).with_context(|| format!("the orders {from}"))?;
+    let calendar = Calendar { zone: args.time_zone.clone().unwrap_or(TimeZone::UTC), day_start: Time::midnight() };
+    Ok((named.unwrap_or(Menu::BuiltIn), Recording::new(orders, calendar, None)?))
 }
 
 /// Parses a sequence of pages in the API's format.
@@ -98,8 +89,7 @@ fn arrivals(orders: Vec<Order>, menu: &[Recipe]) -> Result<Vec<Arrival>> {
         if let Some(item) = unknown {
             bail!("order {} contains {item}, which is not on the menu: use a --menu that contains it", order.id);
         }
-        let wall =
-            |text: &str| wall_ms(text).ok_or_else(|| anyhow!("order {}: {text:?} is not a time in UTC", order.id));
+        let wall = |text: &str| order.parse_time(text);
         let placed = wall(&order.placed_at)?;
         let promised = order.promised_at.as_deref().map(wall).transpose()?;
         let promise_ms = promised.map(|at| at.saturating_sub(placed)).filter(|ms| *ms > 0);
@@ -115,49 +105,6 @@ fn arrivals(orders: Vec<Order>, menu: &[Recipe]) -> Result<Vec<Arrival>> {
     let first = arrivals.first().map_or(0, |a| a.at);
     arrivals.iter_mut().for_each(|a| a.at -= first);
     Ok(arrivals)
-}
-
-struct Replica {
-    base: String,
-    http: reqwest::Client,
-}
-
-impl Replica {
-    fn new(base: &str, token: Option<&str>) -> Self {
-        let http = Dialer::plain().http().connect_timeout(Duration::from_secs(2));
-        let http = http.default_headers(token::headers(token));
-        let http =
-            http.timeout(Duration::from_secs(40)).build().expect("a client with fixed options can always be built");
-        Self { base: base.trim_end_matches('/').to_owned(), http }
-    }
-
-    /// Returns all orders, oldest first. Order numbers always increase, so no page skips or repeats an order.
-    async fn orders(&self) -> Result<Vec<Order>> {
-        let mut orders = Vec::new();
-        let mut cursor = String::new();
-        loop {
-            let path = format!("/v1/orders?status=all&order=oldest&limit={PAGE}&consistency=stale{cursor}");
-            let page: Page = self.get(&path).await?;
-            orders.extend(page.items);
-            match page.next {
-                Some(next) => cursor = format!("&cursor={next}"),
-                None => return Ok(orders),
-            }
-        }
-    }
-
-    async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T> {
-        let url = format!("{}{path}", self.base);
-        let asked = self.http.get(&url).send().await;
-        let answer = asked.map_err(|source| Unreachable { base: self.base.clone(), source })?;
-        let status = answer.status();
-        let text = answer.text().await.with_context(|| url.clone())?;
-        if !status.is_success() {
-            bail!("{url} returned {status}: {}", text.chars().take(300).collect::<String>());
-        }
-        serde_json::from_str(&text)
-            .with_context(|| format!("invalid response from {url}: check that this is a replica"))
-    }
 }
 
 /// Parses a time in the API's format, `2026-07-28T12:34:56.789Z`, into milliseconds since 1970.

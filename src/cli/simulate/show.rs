@@ -6,30 +6,32 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use crate::simulate::compare::{Comparison, Question, Summary};
 use crate::simulate::result::{OrderResult, Span};
 use crate::simulate::{LinePlan, Outcome};
 
+use super::answer::{format_answer, format_table};
 use super::args::{Args, Policy};
 use super::{Scenario, mean};
 
 pub struct Run {
-    line: LinePlan,
-    policy: Policy,
-    seed: u64,
-    took: Duration,
+    pub line: LinePlan,
+    pub policy: Policy,
+    pub seed: u64,
+    pub took: Duration,
     pub outcome: Outcome,
 }
 
-impl Run {
-    pub fn new(line: LinePlan, policy: Policy, seed: u64, outcome: Outcome, took: Duration) -> Self {
-        Self { line, policy, seed, took, outcome }
-    }
+/// Summarizes the runs of one line and policy.
+pub fn summarize(runs: &[Run]) -> Summary {
+    Summary::new(runs[0].line, runs[0].policy.as_str(), &runs.iter().map(|run| &run.outcome).collect::<Vec<_>>())
 }
 
 /// All runs, with their common parameters.
 pub struct Report {
     about: About,
     runs: Vec<Run>,
+    comparison: Option<Comparison>,
 }
 
 /// Parameters that all runs have in common.
@@ -89,6 +91,9 @@ struct RunView<'a> {
 
 #[derive(Serialize)]
 struct Everything<'a> {
+    /// The recommendation, in English sentences.
+    answer: String,
+    comparison: &'a Comparison,
     about: &'a About,
     rows: Vec<Row>,
     runs: Vec<RunView<'a>>,
@@ -106,43 +111,79 @@ impl Report {
     pub fn new(args: &Args, scenario: &Scenario) -> Self {
         let about = About {
             menu: scenario.menu.name(),
-            orders: scenario.orders.name(),
+            orders: scenario.describe_orders(),
             noise_percent: args.noise,
             robots_mtbf_min: args.robots_mtbf_min,
             ovens_mtbf_min: args.ovens_mtbf_min,
-            seeds: scenario.seeds.clone().collect(),
+            seeds: scenario.seeds(args).collect(),
         };
-        Self { about, runs: Vec::new() }
+        Self { about, runs: Vec::new(), comparison: None }
     }
 
-    pub fn add(&mut self, run: Run) {
-        self.runs.push(run);
+    /// Adds the runs of one line and policy.
+    pub fn add(&mut self, runs: Vec<Run>) {
+        self.runs.extend(runs);
+    }
+
+    /// Compares the lines. Must be called after the last `add`.
+    pub fn compare(&mut self, question: &Question) {
+        self.comparison = Some(Comparison::new(self.groups().map(summarize).collect(), question));
+    }
+
+    pub fn comparison(&self) -> &Comparison {
+        self.comparison.as_ref().expect("the lines are compared before they are shown")
+    }
+
+    pub fn first_run_of_choice(&self) -> &Run {
+        &self.groups().nth(self.comparison().verdict.choice).expect("the choice is one of the groups")[0]
+    }
+
+    pub fn describe_assumptions(&self) -> String {
+        self.about.sentence()
     }
 
     /// Prints the report to standard output. A closed pipe (`| head`) is not an error.
-    pub fn print(&self, is_json: bool) -> io::Result<()> {
-        let text = if is_json { self.json() + "\n" } else { self.text() };
+    pub fn print(&self, args: &Args) -> io::Result<()> {
+        let text = match (args.json, args.details) {
+            (true, _) => self.json() + "\n",
+            (false, true) => format!("{}\n{}", format_answer(self.comparison()), self.text()),
+            (false, false) => format!("{}\n{}", format_answer(self.comparison()), self.short_text()),
+        };
         match io::stdout().write_all(text.as_bytes()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
             written => written,
         }
     }
 
-    /// Returns one row for each line and policy. Runs with the same line and policy must be adjacent.
+    /// Returns the runs of each line and policy.
+    fn groups(&self) -> impl Iterator<Item = &[Run]> {
+        self.runs.chunk_by(|a, b| (a.line, a.policy) == (b.line, b.policy))
+    }
+
     fn rows(&self) -> Vec<Row> {
-        self.runs.chunk_by(|a, b| (a.line, a.policy) == (b.line, b.policy)).map(Row::of).collect()
+        self.groups().map(Row::of).collect()
     }
 
     pub fn json(&self) -> String {
         let runs = self.runs.iter().enumerate().map(|(n, run)| RunView::of(run, n == 0)).collect();
-        let all = Everything { about: &self.about, rows: self.rows(), runs };
+        let (comparison, answer) = (self.comparison(), format_answer(self.comparison()).trim_end().replace('\n', " "));
+        let all = Everything { answer, comparison, about: &self.about, rows: self.rows(), runs };
         serde_json::to_string(&all).expect("a result can be written as JSON")
     }
 
+    /// Returns the table with all figures.
     pub fn text(&self) -> String {
-        let rows = self.rows();
-        let mut text = format!("{}\n\n", self.about.sentence());
-        text += &table(rows.iter().map(Row::cells));
+        let rows =
+            [HEAD.map(str::to_owned)].into_iter().chain(self.rows().iter().map(Row::cells)).map(Vec::from).collect();
+        format!("{}\n\n{}{}", self.about.sentence(), align(rows), self.warnings())
+    }
+
+    pub fn short_text(&self) -> String {
+        format!("{}\n\n{}{}", self.about.sentence(), format_table(self.comparison()), self.warnings())
+    }
+
+    fn warnings(&self) -> String {
+        let (rows, mut text) = (self.rows(), String::new());
         if rows.iter().any(|row| row.burnt > 0.0) && !self.about.has_failures() && self.about.noise_percent == 0.0 {
             text += "\nSome pizzas burnt although no device failed: the line has too few robots for its ovens, or the recipes' window is too short.\n";
         }
@@ -268,11 +309,10 @@ impl Row {
 }
 
 /// Formats aligned plain text, like `brigade ctl`.
-fn table(rows: impl Iterator<Item = [String; HEAD.len()]>) -> String {
-    let rows: Vec<[String; HEAD.len()]> = std::iter::once(HEAD.map(str::to_owned)).chain(rows).collect();
+pub fn align(rows: Vec<Vec<String>>) -> String {
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
-    let widths: Vec<usize> = (0..HEAD.len()).map(width).collect();
-    let line = |row: &[String; HEAD.len()]| {
+    let widths: Vec<usize> = (0..rows[0].len()).map(width).collect();
+    let line = |row: &Vec<String>| {
         let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
         format!("{}\n", cells.collect::<Vec<_>>().join("  ").trim_end())
     };

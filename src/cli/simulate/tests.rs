@@ -1,6 +1,7 @@
 use clap::Parser;
 use serde_json::Value;
 
+use super::menu::Menu;
 use super::*;
 
 #[derive(Parser)]
@@ -9,7 +10,7 @@ struct Wrapper {
     args: Args,
 }
 
-fn parsed(words: &[&str]) -> Result<Args, String> {
+pub(super) fn parsed(words: &[&str]) -> Result<Args, String> {
     let all = ["simulate"].iter().chain(words);
     Wrapper::try_parse_from(all).map(|w| w.args).map_err(|e| e.to_string())
 }
@@ -31,7 +32,7 @@ fn json(words: &[&str]) -> Value {
 fn line_and_policy_arguments_are_deduplicated() {
     let args =
         parsed(&["--line", "2/4/2", "--line", "4/4/2", "--compare", "2/4/2,2/5/2", "--policy", "strict,off"]).unwrap();
-    let lines: Vec<String> = args.lines().iter().map(ToString::to_string).collect();
+    let lines: Vec<String> = args.lines_or(None).iter().map(ToString::to_string).collect();
     assert_eq!(lines, ["2/4/2", "4/4/2", "2/5/2"]);
     assert_eq!(args.policies(), [Policy::Strict, Policy::Off]);
 }
@@ -137,4 +138,88 @@ fn replay_fails_if_kitchen_is_unreachable() {
     let args = parsed(&["--replay", "http://127.0.0.1:1"]).unwrap();
     let error = runtime.block_on(scenario(&args)).err().unwrap();
     assert!(error.downcast_ref::<replay::Unreachable>().is_some(), "{error:#}");
+}
+
+/// Writes orders for a quiet Friday, a busy Friday and a quiet Saturday. Returns the path.
+pub(super) fn write_recorded_days(dir: &Path) -> String {
+    let order =
+        |at: &str| serde_json::json!({ "id": at, "items": ["margherita"], "placed_at": format!("2020-07-{at}:00Z") });
+    let mut orders: Vec<Value> = (10..26).map(|minute| order(&format!("24T17:{minute}"))).collect();
+    orders.extend([order("17T17:00"), order("25T17:00")]);
+    let mut for_later = order("20T09:00");
+    (for_later["ready_at"], for_later["promised_at"]) = ("2020-07-24T19:00:00Z".into(), "2020-07-24T19:00:00Z".into());
+    orders.push(for_later);
+    let file = dir.join("days.json");
+    std::fs::write(&file, serde_json::json!({ "items": orders }).to_string()).unwrap();
+    file.to_string_lossy().into_owned()
+}
+
+fn failure(words: &[&str]) -> String {
+    let args = parsed(words).unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let simulate = |scenario| simulate_all(&args, &scenario, &mut Report::new(&args, &scenario));
+    format!("{:#}", runtime.block_on(scenario(&args)).and_then(simulate).unwrap_err())
+}
+
+#[test]
+fn day_selects_its_orders_in_local_time() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = write_recorded_days(dir.path());
+    let all = json(&["--replay", &file, "--day", "friday", "--time-zone", "Europe/Rome"]);
+    assert_eq!(all["about"]["orders"], "17 orders from a real kitchen on Friday 2020-07-24 from 19:00 (Europe/Rome)");
+    let wait = all["comparison"]["lines"][0]["wait_minutes"]["max"].as_f64().unwrap();
+    assert!(wait < 30.0, "the order for later counts as a wait of {wait} minutes");
+    assert!(failure(&["--replay", &file, "--day", "monday"]).ends_with("one of 2020-07-25, 2020-07-24, 2020-07-17"));
+}
+
+#[test]
+fn comparison_has_answer_ranges_and_picture_of_all_lines() {
+    let dir = tempfile::tempdir().unwrap();
+    let svg = dir.path().join("lines.svg").to_string_lossy().into_owned();
+    let words = "--line 1/1/1 --compare 1/1/2 1/2/1 --rate 30 --from 18:50 --until 19:50 --seeds 2 --svg";
+    let report = reported(&words.split(' ').chain([svg.as_str()]).collect::<Vec<_>>());
+    let all: Value = serde_json::from_str(&report.json()).unwrap();
+    assert!(all["answer"].as_str().unwrap().starts_with("Buy the second oven: "), "{}", all["answer"]);
+    let mut rates = [4, 5].map(|n| all["runs"][n]["pizzas_per_hour"].as_f64().unwrap());
+    rates.sort_by(f64::total_cmp);
+    let figure = &all["comparison"]["lines"][2]["pizzas_per_hour"];
+    assert_eq!([&figure["min"], &figure["max"]].map(|end| end.as_f64().unwrap()), rates);
+    assert!(report.short_text().contains("1/1/2  +1 finishing robot"), "{}", report.short_text());
+    let svg = std::fs::read_to_string(svg).unwrap();
+    assert_eq!((svg.matches("<polyline").count(), svg.matches("class=\"bar\"").count()), (3, 9));
+    assert!(svg.contains(">Buy the second oven: ") && svg.contains(">19:00<"), "{svg}");
+}
+
+#[test]
+fn reach_finds_smallest_line_or_explains_why_not() {
+    let words = ["--reach", "25", "--hours", "0.5", "--seeds", "1"];
+    let answer = |more: &[&str]| reported(&[&words[..], more].concat()).comparison().headline();
+    assert!(answer(&[]).starts_with("You need 1 prep robot, 2 ovens and 1 finishing robot for 25 pizzas an hour"));
+    assert!(answer(&["--line", "2/1/1"]).starts_with("Buy the second oven for 25 pizzas an hour"));
+    let impossible = failure(&["--reach", "5", "--seeds", "1", "--promise", "1"]);
+    assert!(
+        impossible.ends_with("has 0% of orders on time. Use a longer --promise or a lower --on-time"),
+        "{impossible}"
+    );
+}
+
+#[test]
+fn reach_adds_devices_until_enough_orders_are_on_time() {
+    let words = ["--reach", "15", "--seeds", "1", "--promise", "12"];
+    let all = json(&[&words[..], &["--line", "1/1/1"]].concat());
+    let [today, found] = [0, 1].map(|n| &all["rows"][n]);
+    assert!(
+        today["limit_per_hour"].as_f64().unwrap() > 15.0 && today["promises_kept_percent"].as_f64().unwrap() < 89.5
+    );
+    assert!(found["promises_kept_percent"].as_f64().unwrap() >= 89.5, "{found}");
+}
+
+#[test]
+fn peak_at_puts_orders_into_its_period() {
+    let words = ["--rate", "1", "--peak", "20", "--from", "23:00", "--until", "03:00", "--seeds", "1", "--peak-at"];
+    let all = json(&[&words[..], &["23:00-00:00"]].concat());
+    assert_eq!(all["about"]["orders"], "1 pizzas/h from 23:00 to 03:00, multiplied by 20 from 23:00 to 00:00");
+    let orders = all["runs"][0]["order_results"].as_array().unwrap();
+    assert!(2 * orders.iter().filter(|o| o["placed_at"].as_u64().unwrap() < 3_600_000).count() > orders.len());
+    assert!(failure(&[&words[..], &["22:00-23:30"]].concat()).contains("outside the ordering period"));
 }

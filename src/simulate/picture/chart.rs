@@ -11,18 +11,20 @@ pub struct Row {
     device: String,
     lane: u8,
     name: String,
-    is_first_of_kind: bool,
+    /// Name of the stage, on its first row only.
+    heading: Option<&'static str>,
 }
 
 /// Returns all lanes, including unused ones, because the chart should also show idle devices.
 pub fn rows(plan: &Plan) -> Vec<Row> {
     let mut rows = Vec::new();
-    for (prefix, _, count, lanes) in plan.line.devices() {
+    let headings = ["Prep robots", "Ovens", "Finishing robots", "Cameras"];
+    for ((prefix, _, count, lanes), heading) in plan.line.devices().into_iter().zip(headings) {
         for number in 1..=count {
             for lane in 0..lanes as u8 {
                 let device = format!("{prefix}{number}");
                 let name = if lanes == 1 { device.clone() } else { format!("{device}.{lane}") };
-                rows.push(Row { device, lane, name, is_first_of_kind: number == 1 && lane == 0 });
+                rows.push(Row { device, lane, name, heading: (number == 1 && lane == 0).then_some(heading) });
             }
         }
     }
@@ -37,7 +39,8 @@ pub fn draw(rows: &[Row], outcome: &Outcome, scale: Scale) -> String {
         let top = TOP + ROW * n as f64;
         tops.insert((row.device.as_str(), row.lane), top);
         drawn += &text(LEFT - 8.0, top + 13.0, "end", "", &row.name);
-        let colour = if row.is_first_of_kind { "#666666" } else { "#00000018" };
+        drawn.extend(row.heading.map(|heading| text(8.0, top + 13.0, "start", "font-weight=\"bold\"", heading)));
+        let colour = if row.heading.is_some() { "#666666" } else { "#00000018" };
         drawn += &line(LEFT, top, LEFT + scale.width, top, colour);
     }
     let at = |span: &Span| tops.get(&(span.device.as_str(), span.lane)).copied();

@@ -1,0 +1,125 @@
+//! Turns the arguments into the parameters that all runs share, and into the plan for each run.
+
+use std::sync::Arc;
+
+use anyhow::{Result, bail};
+
+use crate::kitchen::{Millis, Recipe, Settings};
+use crate::simulate::compare::{Goal, Prices, Question, Reached};
+use crate::simulate::{LinePlan, Plan, arrivals};
+
+use super::args::{Args, Policy};
+use super::menu::Menu;
+use super::orders::Orders;
+use super::replay::{self, Recording};
+
+/// Default number of seeds for randomized scenarios.
+const SEEDS: u64 = 10;
+
+/// Parameters for all runs of one command.
+#[derive(Clone)]
+pub struct Scenario {
+    /// The first line is the existing one. With `--reach` and no existing line, the list can be empty.
+    pub lines: Vec<LinePlan>,
+    /// The existing line. None if `--reach` plans a new kitchen.
+    pub owned: Option<LinePlan>,
+    pub policies: Vec<Policy>,
+    pub menu: Menu,
+    pub orders: Orders,
+    /// Number of orders, as a percentage of those in `orders`.
+    pub demand_percent: u32,
+    /// All orders that `--replay` has read.
+    pub recording: Option<Arc<Recording>>,
+}
+
+/// Reads the menu and the orders.
+pub async fn scenario(args: &Args) -> Result<Scenario> {
+    let named = args.menu.as_deref().map(Menu::read).transpose()?;
+    let (menu, recording) = match &args.replay {
+        Some(from) => replay::read(from, named, args).await.map(|(menu, recording)| (menu, Some(recording)))?,
+        None => (named.unwrap_or(Menu::BuiltIn), None),
+    };
+    let lines = args.lines_or(recording.as_ref().and_then(|recording| recording.line));
+    let owned = lines.first().copied().filter(|_| !args.is_new_kitchen());
+    let orders = match &recording {
+        Some(recording) => Orders::Replay(recording.select(recording.choose_day(args)?, &menu.recipes(None, 0))?),
+        None => Orders::of(args, &menu, owned)?,
+    };
+    let (policies, demand_percent, recording) = (args.policies(), args.demand, recording.map(Arc::new));
+    Ok(Scenario { lines, owned, policies, menu, orders, demand_percent, recording })
+}
+
+impl Scenario {
+    /// Returns the seeds. A single two-hour run is too noisy, so random scenarios get several by default.
+    pub fn seeds(&self, args: &Args) -> std::ops::Range<u64> {
+        let has_random_orders = matches!(self.orders, Orders::AtRate(_)) || self.demand_percent != 100;
+        let is_random = args.varies_with_seed() || matches!(self.menu, Menu::Reference) || has_random_orders;
+        args.seed..args.seed.saturating_add(args.seeds.unwrap_or(if is_random { SEEDS } else { 1 }))
+    }
+
+    /// Returns the plan for one run.
+    pub fn plan(&self, args: &Args, line: LinePlan, policy: Policy, seed: u64) -> Result<Plan> {
+        let menu = self.recipes(seed);
+        let arrivals = arrivals::scale(self.orders.arrivals(&menu, seed)?, self.demand_percent, seed);
+        if arrivals.is_empty() {
+            bail!("no orders are left at {}% of the demand: use a higher percentage", self.demand_percent);
+        }
+        Ok(Plan {
+            arrivals,
+            settings: settings(args, policy),
+            failures: args.failures(),
+            noise_permille: args.noise_permille(),
+            seed,
+            has_timed_bakes: args.timed_bakes,
+            ..Plan::new(line, menu)
+        })
+    }
+
+    pub fn recipes(&self, seed: u64) -> Vec<Recipe> {
+        self.menu.recipes(self.orders.recipes_wanted(), seed)
+    }
+
+    pub fn goal(&self, args: &Args) -> Goal {
+        let rate = match &self.orders {
+            Orders::AtRate(random) => Some(random.rate.pizzas_per_hour * f64::from(self.demand_percent) / 100.0),
+            Orders::AtOnce(_) | Orders::Text { .. } | Orders::Replay(_) => None,
+        };
+        Goal { on_time_percent: args.at_once.is_none().then_some(args.on_time), pizzas_per_hour: rate }
+    }
+
+    /// Returns the input for the verdict.
+    pub fn question<'a>(
+        &self,
+        args: &Args,
+        menu: &'a [Recipe],
+        prices: Prices,
+        found: Option<LinePlan>,
+    ) -> Question<'a> {
+        let reached = found.map(|line| Reached { line, is_new_kitchen: self.owned.is_none() });
+        let start_ms: Option<Millis> = self.orders.start_ms(menu);
+        Question { goal: self.goal(args), prices, menu, reached, start_ms }
+    }
+
+    /// Returns a description of the orders for the report.
+    pub fn describe_orders(&self) -> String {
+        match self.demand_percent {
+            100 => self.orders.name(),
+            percent => format!("{}, scaled to {percent}%", self.orders.name()),
+        }
+    }
+}
+
+fn settings(args: &Args, policy: Policy) -> Settings {
+    let shelf = (args.shelf > 0).then(|| ("shelf1".parse().expect("shelf1 is a valid ID"), args.shelf));
+    Settings {
+        n_minus_one: policy.into(),
+        burn_price: args.burn_price,
+        promise_ms: args.promise_ms(),
+        // Accept every order, because the simulation measures how long the orders take.
+        open_pizzas_max: 1_000_000,
+        pizzas_per_order_max: 1_000,
+        admit_late_ms: 30 * 24 * 3_600_000,
+        shelves: shelf.into_iter().collect(),
+        ..Settings::default()
+    }
+}
