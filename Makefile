@@ -86,6 +86,7 @@ api-test: build ## Send generated requests to the kitchen's and the backend's AP
 page: build ## Test the web pages in Chromium, and save screenshots in target/page
 	@scripts/install-deps page
 	/usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
+	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page
 
 monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 	scripts/with-promtool $(TEST) --test monitoring

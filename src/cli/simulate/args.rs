@@ -42,6 +42,10 @@ pub struct Args {
     /// Each price is optional, and "late" is the cost of one late order. With prices, the cheapest sufficient line wins.
     #[arg(long, value_name = "PRICES")]
     pub price: Option<Prices>,
+    /// Serve the page "What if" on this loopback port [default: 7490]
+    #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "7490",
+        conflicts_with_all = ["compare", "reach", "at_once", "svg", "timeline", "json", "details"])]
+    pub serve: Option<u16>,
     /// Policy for limiting oven occupancy to tolerate a robot failure
     ///
     /// To compare several policies, separate them with commas.

@@ -11,6 +11,7 @@ mod progress;
 mod reach;
 mod replay;
 mod scenario;
+mod serve;
 mod show;
 
 use std::path::Path;
@@ -41,7 +42,10 @@ pub async fn run(args: Args) -> ExitCode {
             return if is_unreachable { ExitCode::from(UNREACHABLE) } else { code };
         }
     };
-    super::exit_code(simulate(&args, &scenario))
+    super::exit_code(match args.serve {
+        Some(port) => serve::run(port, args, scenario).await,
+        None => simulate(&args, &scenario),
+    })
 }
 
 fn simulate(args: &Args, scenario: &Scenario) -> Result<()> {

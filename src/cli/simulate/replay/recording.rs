@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use jiff::civil::Date;
 
 use crate::kitchen::{Millis, Recipe};
@@ -49,11 +49,15 @@ impl Recording {
         self.days.range(..=self.calendar.today()).rev().map(|(day, orders)| (*day, orders.len()))
     }
 
-    /// Returns the day to replay, or None for all days.
+    /// Returns the day to replay, or None for all days. The page defaults to last Friday, or else to the latest day.
     pub fn choose_day(&self, args: &Args) -> Result<Option<Date>> {
         let find = |day: Day| day.find(self.days.keys().copied(), self.calendar.today());
         let latest: Vec<Date> = self.list_days().take(7).map(|(day, _)| day).collect();
-        let Some(day) = args.day else { return Ok(None) };
+        let Some(day) = args.day else {
+            let default =
+                || find(Day::FRIDAY).or(latest.first().copied()).context("there are no recent orders to replay");
+            return args.serve.map(|_| default()).transpose();
+        };
         match find(day) {
             Some(day) => Ok(Some(day)),
             None if latest.is_empty() => bail!("there are no orders on that day: omit --day to replay all orders"),

@@ -1,0 +1,132 @@
+//! Answers the page's questions, one at a time. A question has at most five lines, and is cancelled when the page stops listening.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use jiff::civil::Date;
+use serde_json::{Value, json};
+use tokio::sync::{Mutex, mpsc};
+
+use crate::simulate::batch::Cancelled;
+use crate::simulate::compare::{Comparison, Summary};
+use crate::simulate::picture::draw_comparison;
+
+use super::super::orders::Orders;
+use super::super::show::summarize;
+use super::super::{Args, Report, Scenario, simulate_line};
+use super::request::{Counts, DEVICES_MAX, WhatIf};
+
+/// Limits on the work for one question.
+const PIZZAS_MAX: u64 = 3_000;
+const SEEDS_MAX: u64 = 3;
+const TIME_MAX: Duration = Duration::from_secs(180);
+/// Maximum number of cached results, each of about 1 kB.
+const CACHE_MAX: usize = 1_000;
+
+/// Results by day, demand and line. Prices do not affect a run.
+type Cache = BTreeMap<(Option<String>, u32, String), Summary>;
+
+#[derive(Debug, thiserror::Error)]
+#[error("the page simulates at most {PIZZAS_MAX} pizzas")]
+struct TooLarge;
+
+pub struct Planner {
+    args: Args,
+    scenario: Scenario,
+    /// The lock is held during the simulation, so that questions do not compete for the processors.
+    cache: Arc<Mutex<Cache>>,
+}
+
+impl Planner {
+    pub fn new(args: Args, scenario: Scenario) -> Result<Self> {
+        let is_small = Counts::of(scenario.lines[0]).is_valid();
+        ensure!(is_small, "the page supports at most {DEVICES_MAX} devices at each stage: use a smaller --line");
+        Ok(Self { args, scenario, cache: Arc::default() })
+    }
+
+    /// Returns the choices and the initial values of the page's form.
+    pub fn describe_setup(&self) -> Value {
+        let days = self.scenario.recording.iter().flat_map(|recording| recording.list_days());
+        let day = if let Orders::Replay(replayed) = &self.scenario.orders { replayed.day } else { None };
+        json!({
+            "days": days.map(|(day, orders)| json!({ "day": day.to_string(), "orders": orders })).collect::<Vec<_>>(),
+            "day": day.map(|day| day.to_string()),
+            "demand_percent": self.scenario.demand_percent,
+            "today": Counts::of(self.scenario.lines[0]),
+            "devices_max": DEVICES_MAX,
+            "prices": self.args.price.unwrap_or_default(),
+        })
+    }
+
+    /// Starts to answer a question. Dropping the receiver cancels the work.
+    pub fn start(self: Arc<Self>, what_if: WhatIf) -> mpsc::Receiver<Value> {
+        // Progress messages are dropped while the page is behind, so a short queue is enough.
+        let (sender, receiver) = mpsc::channel(4);
+        tokio::spawn(async move {
+            let mut cache = tokio::select! {
+                cache = self.cache.clone().lock_owned() => cache,
+                () = sender.closed() => return,
+            };
+            let progress = sender.clone();
+            let answer = tokio::task::spawn_blocking(move || self.answer(&what_if, &mut cache, &progress)).await;
+            let answer = answer.unwrap_or_else(|panic| Err(panic.into()));
+            let _ = sender.send(answer.unwrap_or_else(describe_error)).await;
+        });
+        receiver
+    }
+
+    fn answer(&self, what_if: &WhatIf, cache: &mut Cache, progress: &mpsc::Sender<Value>) -> Result<Value> {
+        let (args, scenario) = self.prepare(what_if)?;
+        let (until, mut summaries) = (Instant::now() + TIME_MAX, Vec::new());
+        if cache.len() > CACHE_MAX {
+            cache.clear();
+        }
+        for (n, line) in scenario.lines.iter().enumerate() {
+            let watch = |packed: u64, total: u64| {
+                let done = (n as f64 + packed as f64 / total as f64) / scenario.lines.len() as f64;
+                let _ = progress.try_send(json!({ "progress": done }));
+                if progress.is_closed() || Instant::now() > until {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            };
+            let key = (what_if.day.clone(), what_if.demand_percent, line.to_string());
+            if !cache.contains_key(&key) {
+                cache.insert(
+                    key.clone(),
+                    summarize(&simulate_line(&args, &scenario, *line, scenario.policies[0], &watch)?),
+                );
+            }
+            summaries.push(cache[&key].clone());
+        }
+        let menu = scenario.recipes(args.seed);
+        let comparison = Comparison::new(summaries, &scenario.question(&args, &menu, what_if.prices, None));
+        let picture = draw_comparison(&comparison, &Report::new(&args, &scenario).describe_assumptions());
+        Ok(json!({ "comparison": comparison, "picture": picture }))
+    }
+
+    /// Applies a question to the arguments and the scenario of the command line.
+    fn prepare(&self, what_if: &WhatIf) -> Result<(Args, Scenario)> {
+        let (mut args, mut scenario) = (self.args.clone(), self.scenario.clone());
+        (scenario.lines, scenario.demand_percent) = (what_if.list_lines(scenario.lines[0]), what_if.demand_percent);
+        if let Some(day) = &what_if.day {
+            let recording = self.scenario.recording.as_ref().context("days require --replay")?;
+            let day = Date::strptime("%Y-%m-%d", day).context("the day must be a date such as 2026-07-24")?;
+            scenario.orders = Orders::Replay(recording.select(Some(day), &scenario.recipes(args.seed))?);
+        }
+        args.seeds = Some((scenario.seeds(&args).count() as u64).min(SEEDS_MAX));
+        let plan = scenario.plan(&args, scenario.lines[0], scenario.policies[0], args.seed)?;
+        ensure!(plan.count_pizzas() <= PIZZAS_MAX, TooLarge);
+        Ok((args, scenario))
+    }
+}
+
+/// Returns the last message for a failed question. The page has a text for each value of `error`.
+fn describe_error(error: anyhow::Error) -> Value {
+    let is_too_large = error.is::<TooLarge>() || error.is::<Cancelled>();
+    json!({ "error": if is_too_large { "too_large" } else { "failed" }, "detail": format!("{error:#}") })
+}
