@@ -41,7 +41,7 @@ fn assert_all_delivered_once(report: &Value, orders: u64, pizzas: u64) {
 
 #[test]
 fn orders_of_all_sizes_are_delivered_once() {
-    let (report, output) = run_demo(&["--orders", "4", "--speed", "60"]);
+    let (report, output) = run_demo(&["--orders", "4", "--speed", "30"]);
     assert_all_delivered_once(&report, 4, 10);
     assert!(output.status.success());
     assert!(
@@ -90,7 +90,7 @@ fn closed_demo_refuses_strangers_and_delivers_with_signatures_across_failovers()
 #[test]
 fn demo_works_with_real_mosquitto() {
     let broker = brigade::mqtt::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
-    let (report, output) = run_demo(&["--orders", "2", "--pizzas", "2", "--speed", "60", "--broker", &broker.url()]);
+    let (report, output) = run_demo(&["--orders", "2", "--pizzas", "2", "--speed", "30", "--broker", &broker.url()]);
     assert_all_delivered_once(&report, 2, 4);
     assert!(output.status.success());
 }
@@ -115,7 +115,7 @@ fn third_party_robots_work_in_demo() {
     let _robots = ["python1", "python2"].map(|id| Robot::start(&broker.url(), "demo", id));
     let line = line.to_string_lossy().into_owned();
     let (report, output) =
-        run_demo(&["--orders", "2", "--pizzas", "2", "--speed", "60", "--broker", &broker.url(), "--line", &line]);
+        run_demo(&["--orders", "2", "--pizzas", "2", "--speed", "30", "--broker", &broker.url(), "--line", &line]);
     assert_all_delivered_once(&report, 2, 4);
     assert!(output.status.success());
 }
