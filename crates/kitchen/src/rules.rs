@@ -52,6 +52,8 @@ impl Rules {
     pub const WEBHOOKS: Self = Self(6);
     /// Loads and preparations follow a stored plan and sampled futures (`schedule::outlook`).
     pub const FUTURES: Self = Self(6);
+    /// A task that times out because of a hold does not count as a failure of its device (`work::held`).
+    pub const BLAMELESS_HOLDS: Self = Self(6);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(6);
 }

@@ -46,6 +46,7 @@ impl Kitchen {
             (true, false) => self.instruct_device(id, Op::Resume),
             (true, true) | (false, false) => {}
         }
+        self.mark_held_attempts();
         self.device_changed(id, &format!("requested by {actor}"));
         self.update_control_incident();
         Ok(Reply::Done)

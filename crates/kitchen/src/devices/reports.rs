@@ -201,6 +201,7 @@ impl Kitchen {
         if report.estop {
             let zone = self.devices.get(id).map_or(String::new(), |d| d.facts.zone.clone());
             self.meta.held_zones.insert(zone.clone());
+            self.mark_held_attempts();
             self.raise_once(Question::EmergencyStop { device: id.clone(), zone });
         }
     }

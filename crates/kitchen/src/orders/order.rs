@@ -104,6 +104,13 @@ pub struct DiscardedPizza {
     pub word: Option<RemakeRequest>,
 }
 
+impl DiscardedPizza {
+    /// Returns true if the pizza was lost because its device was on hold for too long.
+    pub fn was_held_too_long(&self) -> bool {
+        self.history.iter().any(|attempt| attempt.outcome.ends_with(crate::work::HELD_TOO_LONG))
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Order {
     /// ID chosen by the client.

@@ -12,6 +12,7 @@ impl Kitchen {
         }
         let has_new_owner = self.add_hold(&HoldTarget::Zone(zone.to_owned()), caller)?;
         let is_new = self.meta.held_zones.insert(zone.to_owned());
+        self.mark_held_attempts();
         Ok(if is_new || has_new_owner { Reply::Done } else { Reply::Unchanged })
     }
 

@@ -58,6 +58,9 @@ pub struct Attempt {
     /// Start and end, as reported by the device. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub times: Option<Times>,
+    /// True if a hold has interrupted the attempt. Since rules version 6.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub was_held: bool,
 }
 
 /// Start and end of an attempt, in kitchen time. If the device did not measure a time, the earliest possible time is used.

@@ -9,6 +9,7 @@ mod deadline;
 pub mod disputes;
 mod doubt;
 mod gates;
+mod held;
 mod merge;
 pub(crate) mod opening;
 pub mod outbox;
@@ -19,6 +20,8 @@ mod steps;
 use crate::report::{AttemptId, Job, TaskId};
 use crate::table::{Table, owns_rows};
 use crate::{DeviceId, InstructionId, PizzaId};
+
+pub use held::HELD_TOO_LONG;
 
 use attempt::Attempt;
 use outbox::{Instruction, Op};

@@ -66,6 +66,7 @@ impl Kitchen {
             temp_dc: None,
             window_ms: start.params.window_ms.filter(|_| self.errs_on_the_safe_side()),
             times: None,
+            was_held: false,
         };
         self.block_lanes(&attempt);
         self.attempts.insert(attempt);

@@ -62,6 +62,8 @@ impl Kitchen {
     /// Removes an attempt that is proven to have ended, frees its lanes, and advances its pizza.
     pub(crate) fn end_attempt(&mut self, id: AttemptId, outcome: &Outcome) {
         let Some(attempt) = self.attempts.remove(&id) else { return };
+        let excuse = attempt.excuse(outcome);
+        let outcome = excuse.as_ref().unwrap_or(outcome);
         for place in &attempt.touches {
             if let Some(lane) = self.devices.lane_mut(place) {
                 lane.busy.remove(&id);
@@ -159,6 +161,7 @@ impl Kitchen {
                 self.learn_from_attempt(attempt);
             }
             Outcome::Failed(code) if code == "CANCELLED" => {}
+            Outcome::Failed(code) if attempt.was_held && code == super::HELD_TOO_LONG => {}
             Outcome::Failed(code) if self.claim_of(attempt, code).is_some() => {}
             Outcome::Failed(code) if self.found_exit_empty(attempt, code) => {}
             Outcome::Failed(code) => {

@@ -192,3 +192,22 @@ fn robot_on_hold_is_not_considered_stuck() {
     assert_eq!(line.known("b1").failures_total, 0);
     line.assert_sound();
 }
+
+#[test]
+fn task_that_times_out_during_hold_is_no_failure_of_its_robot() {
+    let hold_device = |line: &mut Line, held| line.direct("b1", if held { Directive::Hold } else { Directive::Resume });
+    let hold_kitchen =
+        |line: &mut Line, held| line.request(Command::HoldZone { zone: String::new(), held, actor: "op".to_owned() });
+    for hold in [hold_device, hold_kitchen] {
+        let mut line = Line::new(1, 1, 1, 0);
+        // The model's robots do not pause, so this one is slow enough to reach its watchdog.
+        line.device("b1").faults.slow_percent = 10_000;
+        line.order("o1", &["plain"]);
+        line.until("the robot has started", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));
+        hold(&mut line, true);
+        line.until("the pizza is remade", |l| l.pizza().id.generation == 1);
+        assert!(line.kitchen().orders().all(|order| order.discarded[0].was_held_too_long()));
+        assert_eq!(line.known("b1").failures_total, 0);
+        line.assert_sound();
+    }
+}
