@@ -42,6 +42,7 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
         sizes: Default::default(),
         options: Default::default(),
         params: Default::default(),
+        price: None,
         is_removed: false,
     };
     (0..pizzas).map(&mut recipe).collect()

@@ -76,6 +76,8 @@ pub(super) fn merge_offer(all: &mut Offer, other: Offer) {
     if all.title.is_empty() {
         all.title = other.title;
     }
+    // Any of the kitchens may get the order, so show the highest price.
+    all.price = all.price.take().into_iter().chain(other.price).max_by_key(|price| price.amount);
     all.allergens.extend(other.allergens);
     all.left = all.left.zip(other.left).map(|(a, b)| a.max(b));
     merge_sold_out(&mut all.sold_out, other.sold_out);
@@ -87,6 +89,7 @@ fn merge_options(all: &mut BTreeMap<OptionId, OptionOffer>, others: BTreeMap<Opt
     for (id, other) in others {
         let option = all.entry(id).or_insert_with(|| other.clone());
         option.allergens.extend(other.allergens);
+        option.surcharge = option.surcharge.max(other.surcharge);
         option.quantity_max = option.quantity_max.max(other.quantity_max);
         merge_sold_out(&mut option.sold_out, other.sold_out);
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::dish::Amounts;
+use brigade_kitchen::dish::{Amounts, RecipeOption};
 use brigade_kitchen::item::{Choice, Part, Quantity};
 use brigade_kitchen::menu::{Article, Mark};
 use brigade_kitchen::{Item, Kitchen, Recipe};
@@ -19,15 +19,18 @@ fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer 
     let check = |item: Item| kitchen.find_lack(recipe, &item, reserved, 0).map(|l| describe_lack(&l.article, l.mark));
     let sizes = recipe.sizes.iter().map(|(id, size)| {
         let sold_out = check(Item { size: Some(id.clone()), ..plain() });
-        (id.clone(), OptionOffer { title: size.title.clone(), quantity_max: 1, sold_out, ..OptionOffer::default() })
+        let (title, surcharge) = (size.title.clone(), size.surcharge);
+        (id.clone(), OptionOffer { title, surcharge, quantity_max: 1, sold_out, ..OptionOffer::default() })
     });
     let options = recipe.options.clone().into_iter().map(|(id, option)| {
         let options = vec![Choice { id: id.clone(), quantity: Quantity::default(), part: Part::Whole }];
         let (sold_out, quantity_max) = (check(Item { options, ..plain() }), option.quantity_max);
-        (id, OptionOffer { title: option.title, allergens: option.allergens, quantity_max, sold_out })
+        let RecipeOption { title, surcharge, allergens, .. } = option;
+        (id, OptionOffer { title, surcharge, allergens, quantity_max, sold_out })
     });
     Offer {
         title: recipe.title.clone(),
+        price: recipe.price.clone(),
         allergens: recipe.allergens.clone(),
         sold_out: check(plain()),
         left: kitchen.count_pizzas_left(&recipe.uses, reserved).map(|(pizzas, _)| pizzas),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::dish::{Allergens, Amounts, FreeParams, RecipeOption, RecipeSize};
+use super::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize};
 use super::ids::{DeviceId, Millis, OptionId, RecipeId};
 use super::is_zero;
 use super::refusal::Refusal;
@@ -54,6 +54,9 @@ pub struct Recipe {
     /// Parameters for the devices' programs.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub params: FreeParams,
+    /// Price for the menu. Since rules version 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<Price>,
     /// A removed recipe is kept for open orders, and so that its version numbers are never reused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub is_removed: bool,
@@ -160,6 +163,7 @@ pub fn built_in_menu() -> Vec<Recipe> {
         sizes: BTreeMap::new(),
         options: BTreeMap::new(),
         params: FreeParams::new(),
+        price: None,
         is_removed: false,
     };
     vec![

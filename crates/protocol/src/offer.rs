@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_types::dish::Allergens;
+use brigade_types::dish::{Allergens, Price};
 use brigade_types::ids::{AllergenId, OptionId};
 
 /// A recipe with its choices and its availability.
@@ -14,6 +14,9 @@ use brigade_types::ids::{AllergenId, OptionId};
 pub struct Offer {
     /// Display name.
     pub title: String,
+    /// Price without size and options. Missing if the recipe has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub price: Option<Price>,
     /// Declared allergens of the pizza without options. An empty list does not mean that it has none.
     #[schema(value_type = Vec<AllergenId>)]
     pub allergens: Allergens,
@@ -35,6 +38,9 @@ pub struct Offer {
 pub struct OptionOffer {
     /// Display name.
     pub title: String,
+    /// Amount that the size, or each portion of the option, adds to the price.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub surcharge: Option<u32>,
     /// Allergens that this size or option adds.
     #[schema(value_type = Vec<AllergenId>)]
     pub allergens: Allergens,

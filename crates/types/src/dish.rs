@@ -24,6 +24,24 @@ pub const PARAMS_BYTES_MAX: usize = 1_024;
 /// Maximum nesting of `params`. It is far below the limits of all decoders.
 const PARAMS_DEPTH_MAX: usize = 8;
 
+/// The price of a pizza without size and options. Brigade only shows prices: it takes no payments.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Price {
+    /// Amount in the currency's minor unit, such as cents.
+    pub amount: u32,
+    /// ISO 4217 code, such as `EUR`.
+    #[schema(pattern = "^[A-Z]{3}$")]
+    pub currency: String,
+}
+
+impl Price {
+    /// Returns true if the currency has the form of an ISO 4217 code.
+    pub fn is_valid(&self) -> bool {
+        self.currency.len() == 3 && self.currency.bytes().all(|byte| byte.is_ascii_uppercase())
+    }
+}
+
 /// A size in which a recipe can be ordered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -34,6 +52,9 @@ pub struct RecipeSize {
     /// Scale factor for all ingredients, as a percentage of the amounts used when no size is chosen.
     #[schema(minimum = 1, maximum = 1_000)]
     pub uses_pct: u16,
+    /// Amount that the size adds to the recipe's price.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surcharge: Option<u32>,
 }
 
 /// A topping or another choice that a recipe offers.
@@ -55,6 +76,9 @@ pub struct RecipeOption {
     #[serde(default = "default_quantity_max")]
     #[schema(maximum = 10)]
     pub quantity_max: u8,
+    /// Amount that each portion adds to the recipe's price.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surcharge: Option<u32>,
 }
 
 fn default_quantity_max() -> u8 {

@@ -1,16 +1,18 @@
-//! Adds options and allergens to the demo's recipes, and makes some guests order those options.
+//! Adds prices, options and allergens to the demo's recipes, and makes some guests order those options.
 
 use serde_json::{Value, json};
 
-/// Turns a recipe from `GET /v1/recipes/{id}` into a request that adds ingredients, allergens and options.
+/// Turns a recipe from `GET /v1/recipes/{id}` into a request that adds a price, ingredients, allergens and options.
 pub fn add_options(mut recipe: Value) -> Value {
     recipe.as_object_mut().map(|fields| (fields.remove("id"), fields.remove("version")));
+    let amount = if recipe["title"].as_str().is_some_and(|title| title.starts_with("Mar")) { 850 } else { 1_100 };
+    recipe["price"] = json!({ "amount": amount, "currency": "EUR" });
     recipe["allergens"] = json!(["gluten", "milk"]);
     recipe["uses"] = json!({ "dough": 250, "mozzarella": 100 });
-    recipe["sizes"] = json!({ "large": { "title": "Large", "uses_pct": 150 } });
+    recipe["sizes"] = json!({ "large": { "title": "Large", "uses_pct": 150, "surcharge": 300 } });
     recipe["options"] = json!({
-        "anchovies": { "title": "Anchovies", "uses": { "anchovies": 30 }, "allergens": ["fish"] },
-        "cheese": { "title": "Extra cheese", "uses": { "mozzarella": 50 } },
+        "anchovies": { "title": "Anchovies", "uses": { "anchovies": 30 }, "allergens": ["fish"], "surcharge": 150 },
+        "cheese": { "title": "Extra cheese", "uses": { "mozzarella": 50 }, "surcharge": 100 },
     });
     recipe["params"] = json!({ "slices": 8 });
     recipe

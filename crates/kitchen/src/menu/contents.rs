@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::dish::{AMOUNT_MAX, Allergens, Amounts, FreeParams, RecipeOption};
+use crate::dish::{AMOUNT_MAX, Allergens, Amounts, FreeParams, Price, RecipeOption};
 use crate::ids::{OptionId, is_id};
 use crate::item::{Choice, QUANTITY_MAX};
 use crate::{Action, Item, Kitchen, Pizza, PizzaId, PizzaState, Recipe, RecipeId, Refusal, Rules};
@@ -23,7 +23,7 @@ impl Recipe {
     pub fn since(&self) -> Rules {
         let entries =
             self.allergens.len() + self.uses.len() + self.sizes.len() + self.options.len() + self.params.len();
-        if entries > 0 || self.is_removed { Rules::MENU } else { Rules::FIRST }
+        if entries > 0 || self.price.is_some() || self.is_removed { Rules::MENU } else { Rules::FIRST }
     }
 
     pub(crate) fn check_dish(&self) -> Result<(), String> {
@@ -42,6 +42,8 @@ impl Recipe {
         require(has_sizes, "has an invalid uses_pct: use 1 to 1000".to_owned())?;
         let has_quantities = self.options.values().all(|option| option.quantity_max <= QUANTITY_MAX);
         require(has_quantities, format!("has an invalid quantity_max: use 0 to {QUANTITY_MAX}"))?;
+        let has_currency = self.price.as_ref().is_none_or(Price::is_valid);
+        require(has_currency, "has an invalid currency: use three capital letters, such as EUR".to_owned())?;
         let has_titles = self.list_option_titles().all(|title| title.len() <= 100);
         require(has_titles, "has a size or option with a long title: use at most 100 bytes".to_owned())
     }

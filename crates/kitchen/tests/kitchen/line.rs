@@ -54,6 +54,7 @@ pub fn quick(id: &str, gate: Gate) -> Recipe {
         sizes: Default::default(),
         options: Default::default(),
         params: Default::default(),
+        price: None,
         is_removed: false,
     }
 }

@@ -33,7 +33,7 @@ impl Simulation {
 
     fn draw_special(&mut self) -> Recipe {
         let (uses, allergens) = ([(id("olives"), 20)].into(), [id("sulphites")].into());
-        let olives = RecipeOption { title: "Olives".to_owned(), uses, allergens, quantity_max: 2 };
+        let olives = RecipeOption { title: "Olives".to_owned(), uses, allergens, quantity_max: 2, surcharge: None };
         Recipe {
             id: id("special"),
             uses: [(id("truffle"), self.chance.between(5, 15))].into(),

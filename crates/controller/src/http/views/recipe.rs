@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-use brigade_kitchen::dish::{Allergens, Amounts, FreeParams, RecipeOption, RecipeSize};
+use brigade_kitchen::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize};
 use brigade_kitchen::ids::{AllergenId, IngredientId, OptionId};
 use brigade_kitchen::recipe::{Gates, NMinusOne, Settings};
 use brigade_kitchen::{DeviceId, Gate, Millis, Recipe, RecipeId};
@@ -76,6 +76,9 @@ pub struct RecipeBody {
     #[serde(default)]
     #[schema(value_type = Object)]
     pub params: FreeParams,
+    /// Price for the menu.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<Price>,
 }
 
 /// Camera inspections, for each step.
@@ -151,6 +154,7 @@ impl RecipeBody {
             sizes: recipe.sizes.clone(),
             options: recipe.options.clone(),
             params: recipe.params.clone(),
+            price: recipe.price.clone(),
             gates: GatesBody { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }
@@ -174,6 +178,7 @@ impl RecipeBody {
             sizes: self.sizes,
             options: self.options,
             params: self.params,
+            price: self.price,
             is_removed: false,
             gates: Gates { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
