@@ -33,7 +33,10 @@ impl Description {
         let Self { document, validators } = self;
         let (method, status) = (method.to_lowercase(), got.status);
         let Some(described) = described_path(document, path) else {
-            assert!(status == 404 || status == 204, "{method} {path}: status {status}, but the path is not described");
+            assert!(
+                status == 404 || status == 204 || is_page_file(path),
+                "{method} {path}: status {status}, but the path is not described"
+            );
             return;
         };
         let operation = &document["paths"][&described][&method];
@@ -63,8 +66,18 @@ impl Description {
             let faults: Vec<String> =
                 validators[&name].iter_errors(&body).map(|e| format!("{}: {e}", e.instance_path())).collect();
             assert!(faults.is_empty(), "{name}: {faults:#?} in {body:#}");
+            if media == "application/problem+json" {
+                let word = body["type"].as_str().unwrap().rsplit(':').next().unwrap();
+                let is_listed = !response["content"][media]["examples"][word].is_null();
+                assert!(is_listed && body["status"] == status, "{name}: the problem is not described: {body:#}");
+            }
         }
     }
+}
+
+/// Returns true for a static file of the web pages. These files are not part of the API.
+fn is_page_file(path: &str) -> bool {
+    !path.starts_with("/v1/") && path.contains('.')
 }
 
 /// Asserts that the document from the API matches its golden file. `UPDATE_GOLDEN=1` updates the file.

@@ -1,8 +1,8 @@
 //! Post-processes the OpenAPI description generated from an API's handlers, adding the parts common to its routes.
 //!
 //! A handler lists its own problems in the extension `x-problems`, for example `json!([Kind::NotReady])`. The API's `Conventions` add the
-//! problems that every similar route can return. For each status, the completed description contains a problem document with exactly these
-//! types, an example of each type, and the response headers.
+//! problems that every similar route can return. For each status, the completed description contains a problem document, an example of
+//! each possible type, and the response headers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -77,6 +77,7 @@ pub fn complete<K: ProblemKind>(description: &OpenApi, conventions: &Conventions
         }
     }
     correct_unsigned_integers(&mut description);
+    distribute_shared_fields(&mut description["components"]["schemas"]);
     share_problem_responses(&mut description);
     remove_unnamed_licence(&mut description);
     let components = &mut description["components"];
@@ -143,7 +144,7 @@ fn add_problems<K: ProblemKind>(operation: &mut Value, shape: &Shape, convention
     let responses = operation["responses"].as_object_mut().expect("every handler describes its responses");
     for (status, kinds) in by_status {
         let response = responses.entry(status.to_string()).or_insert_with(|| json!({ "description": "" }));
-        add_problem_document(response, status, &kinds);
+        add_problem_document(response, &kinds);
     }
     for (status, response) in responses {
         if response["description"] == "" {
@@ -152,22 +153,17 @@ fn add_problems<K: ProblemKind>(operation: &mut Value, shape: &Shape, convention
     }
 }
 
-fn add_problem_document<K: ProblemKind>(response: &mut Value, status: u16, kinds: &[K]) {
+fn add_problem_document<K: ProblemKind>(response: &mut Value, kinds: &[K]) {
     let lines = kinds.iter().map(|kind| format!("`{}`: {}", kind.spec().1, kind.when()));
     let before = response["description"].as_str().filter(|text| !text.is_empty()).map(ToOwned::to_owned);
     response["description"] = before.into_iter().chain(lines).collect::<Vec<_>>().join("\n\n").into();
-    let types: Vec<String> = kinds.iter().map(|kind| format!("{TYPE_PREFIX}{}", kind.spec().1)).collect();
     let reference = |kind: &K| {
         let word = kind.spec().1;
         (word.to_owned(), json!({ "$ref": format!("#/components/examples/{word}") }))
     };
     response["content"]["application/problem+json"] = json!({
-        "schema": {
-            "allOf": [
-                { "$ref": "#/components/schemas/Problem" },
-                { "type": "object", "properties": { "type": { "enum": types }, "status": { "const": status } } },
-            ],
-        },
+        // Some client generators drop responses whose schema narrows `Problem`, so only the examples list the possible types.
+        "schema": { "$ref": "#/components/schemas/Problem" },
         "examples": kinds.iter().map(reference).collect::<Map<_, _>>(),
     });
 }
@@ -194,6 +190,18 @@ fn correct_unsigned_integers(schema: &mut Value) {
         members.values_mut().for_each(correct_unsigned_integers);
     } else if let Value::Array(items) = schema {
         items.iter_mut().for_each(correct_unsigned_integers);
+    }
+}
+
+/// Rewrites each struct with a flattened enum as one variant per case, because some client generators can't process `allOf` with a union.
+fn distribute_shared_fields(schemas: &mut Value) {
+    let all = schemas.clone();
+    for schema in schemas.as_object_mut().into_iter().flat_map(Map::values_mut) {
+        let Some([union, shared]) = schema["allOf"].as_array().map(Vec::as_slice) else { continue };
+        let name = union["$ref"].as_str().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
+        let Some(variants) = all[name]["oneOf"].as_array() else { continue };
+        let variants: Vec<Value> = variants.iter().map(|variant| json!({ "allOf": [variant, shared] })).collect();
+        *schema = json!({ "description": schema["description"], "oneOf": variants });
     }
 }
 
