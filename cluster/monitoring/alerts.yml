@@ -2,6 +2,14 @@
 groups:
   - name: kitchen
     rules:
+      - alert: BrigadeHeadline
+        # A replica that is cut off reports an alarm even if the others are cooking.
+        expr: max by (kitchen, text) (brigade_headline_level == 2) unless on (kitchen) (brigade_headline_level < 2)
+        for: 15s
+        labels: { severity: page }
+        annotations:
+          summary: "Kitchen {{ $labels.kitchen }}: {{ $labels.text }}"
+          action: "Tell the kitchen's staff, then run brigade ctl status"
       - alert: BrigadeNobodyInCharge
         expr: sum by (kitchen) (brigade_in_charge) == 0
         for: 15s

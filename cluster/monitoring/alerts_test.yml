@@ -5,6 +5,24 @@ rule_files:
 evaluation_interval: 5s
 
 tests:
+  - name: BrigadeHeadline fires only if all replicas that respond report an alarm
+    interval: 5s
+    input_series:
+      - series: 'brigade_headline_level{kitchen="k1", instance="a", text="Nobody controls the kitchen."}'
+        values: "2x8"
+      - series: 'brigade_headline_level{kitchen="k2", instance="b", text="Nobody controls the kitchen."}'
+        values: "2x8"
+      - series: 'brigade_headline_level{kitchen="k2", instance="c"}'
+        values: "0x8"
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: BrigadeHeadline
+        exp_alerts:
+          - exp_labels: { severity: page, kitchen: k1, text: "Nobody controls the kitchen." }
+            exp_annotations:
+              summary: "Kitchen k1: Nobody controls the kitchen."
+              action: "Tell the kitchen's staff, then run brigade ctl status"
+
   - name: BrigadeNobodyInCharge fires if no node is in charge, but not during a failover
     interval: 5s
     input_series:

@@ -100,6 +100,8 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     word = type_of(response)
     if name == "follow_events" and b"limit is only allowed for polls" in response.content:
         return
+    if b"unknown event" in response.content or b"base is too long" in response.content:
+        return
     # The schemas do not express these rules, which apply to all IDs and texts.
     if re.search(r'"\.\.?" is no|are not valid IDs|control character|a note has|is listed twice|the quantity of', response.content.decode().replace('\\"', '"')):
         return

@@ -96,9 +96,8 @@ fn documentation_covers_every_route() {
             let named = line.contains(&format!("{path}`")) || (line.contains(&sibling) && line.contains(parent));
             named && (line.contains(&format!("`{method}")) || line.contains(&format!("`{method} …")))
         };
-        let is_file = path.ends_with(".css") || path.starts_with("/page/");
         assert!(
-            is_file || docs.contains(&format!("`{method} {path}`")) || table.iter().any(is_named),
+            docs.contains(&format!("`{method} {path}`")) || table.iter().any(is_named),
             "docs/orders/api.md does not mention {method} {path}"
         );
     }

@@ -91,7 +91,10 @@ pub async fn add(kitchen: &Kitchen, name: &str, role: &str) -> String {
 }
 
 fn is_page(path: &str) -> bool {
-    path == "/" || path.ends_with(".css") || path.ends_with(".js")
+    path == "/"
+        || [".html", ".css", ".js", ".svg", ".webmanifest", "/en.json", "/de.json"]
+            .iter()
+            .any(|end| path.ends_with(end))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -107,7 +110,7 @@ async fn access_rules_match_router() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_health_checks_and_page_are_public() {
+async fn only_health_checks_pages_and_guest_links_are_public() {
     let api = ClosedApi::open().await;
     let mut open = BTreeSet::new();
     for (method, path) in api.routes().await {
@@ -119,7 +122,7 @@ async fn only_health_checks_and_page_are_public() {
         }
     }
     open.retain(|path| !is_page(path) && path != "/openapi.json");
-    assert_eq!(open.into_iter().collect::<Vec<_>>(), ["/livez", "/readyz"]);
+    assert_eq!(open.into_iter().collect::<Vec<_>>(), ["/guest/{id}", "/livez", "/readyz"]);
     for (method, path) in
         [("GET", "/v1/nothing"), ("POST", "/v1/orders/"), ("PATCH", "/v1/orders"), ("OPTIONS", "/v1/tokens")]
     {

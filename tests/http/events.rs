@@ -24,14 +24,15 @@ impl Stream {
         Self { answer, text: String::new() }
     }
 
-    /// Returns the ID and content of the next message that has data.
+    /// Returns the ID and content of the next message that has events.
     pub async fn next(&mut self) -> (u64, Value) {
         loop {
             if let Some((message, rest)) = self.text.split_once("\n\n") {
                 let (message, rest) = (message.to_owned(), rest.to_owned());
                 self.text = rest;
                 let field = |name: &str| message.lines().find_map(|l| l.strip_prefix(name).map(str::trim_start));
-                if let Some(data) = field("data:") {
+                let data = field("data:").expect("every message has data");
+                if field("event:") != Some("position") {
                     return (field("id:").unwrap().parse().unwrap(), serde_json::from_str(data).unwrap());
                 }
                 continue;
@@ -193,4 +194,20 @@ async fn event_stream_reports_loss_of_majority() {
     }
     kitchen.get("/v1/events?wait=0").await.problem(503, "no-leader");
     kitchen.get("/v1/events?wait=0&consistency=stale").await.expect(StatusCode::OK);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn events_can_be_filtered_by_kind_and_order() {
+    let kitchen = Kitchen::open(1).await;
+    for id in ["o1", "o2", "o3"] {
+        kitchen.order(id).await;
+    }
+    kitchen.post("/v1/orders/o2/cancellation", json!({})).await.expect(StatusCode::OK);
+    let mut stream = Stream::open(kitchen.url(1, "/v1/events?after=0&order=o2&event=order_changed"), None).await;
+    let wanted = json!([{ "event": "order_changed", "order": "o2", "to": "CANCELLED" }]);
+    assert_eq!(stream.next().await.1["events"], wanted);
+    // The first pages contain no selected event.
+    let page = kitchen.get("/v1/events?after=0&wait=60&limit=1&order=o3").await.expect(StatusCode::OK);
+    assert!(reports_acceptance(&page["items"][0], "o3"), "{page}");
+    kitchen.get("/v1/events?event=order_ready").await.problem(400, "bad-query");
 }

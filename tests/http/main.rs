@@ -11,6 +11,8 @@ mod effects;
 mod errors;
 mod events;
 mod fuzz;
+mod guests;
+mod headline;
 mod holds;
 mod kitchen;
 mod labels;

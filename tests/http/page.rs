@@ -5,7 +5,7 @@ use reqwest::{Method, StatusCode};
 use crate::support::{Answer, Kitchen, ask, client, send};
 
 /// Maximum total size of the page and its files, in bytes.
-const BYTES_MAX: usize = 100_000;
+const BYTES_MAX: usize = 150_000;
 
 /// Returns the page and all files that it refers to, by path.
 async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
@@ -13,6 +13,8 @@ async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
     assert_eq!((html.status, html.header("content-type")), (StatusCode::OK, "text/html; charset=utf-8"));
     let quoted = html.text.split('"').filter_map(|part| part.strip_prefix('.'));
     let mut paths: Vec<String> = quoted.map(str::to_owned).collect();
+    // A browser loads only one language. The German texts are the longest.
+    paths.push("/text/de.json".to_owned());
     paths.sort();
     paths.dedup();
     let mut files = vec![("/".to_owned(), html)];
@@ -36,6 +38,9 @@ async fn page_is_small_and_self_contained() {
         let kind = match path.rsplit_once('.').map(|(_, end)| end) {
             Some("js") => "text/javascript; charset=utf-8",
             Some("css") => "text/css; charset=utf-8",
+            Some("json") => "application/json",
+            Some("svg") => "image/svg+xml",
+            Some("webmanifest") => "application/manifest+json",
             _ => "text/html; charset=utf-8",
         };
         assert_eq!(file.header("content-type"), kind, "{path}");
@@ -75,8 +80,7 @@ fn api_paths_in(script: &str) -> Vec<String> {
         path
     };
     let code: Vec<&str> = script.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
-    let ids = code.join("\n").replace("encodeURIComponent(d.id)", "id").replace("encodeURIComponent(o.id)", "id");
-    ids.split("/v1/").skip(1).map(path).collect()
+    code.join("\n").split("/v1/").skip(1).map(path).collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -85,6 +89,9 @@ async fn every_api_path_in_page_exists() {
     let mut count = 0;
     for (file, script) in files(&kitchen).await {
         for path in api_paths_in(&script.text) {
+            // The last segment of these paths is the name of an action.
+            let path =
+                path.replace("/v1/kitchen/1", "/v1/kitchen/hold").replace("/v1/devices/1/1", "/v1/devices/1/hold");
             // An OPTIONS request returns 405 (method not allowed) for an existing path, and 404 for an unknown one.
             let answer = ask(Method::OPTIONS, kitchen.url(1, &path), None).await;
             assert_eq!(answer.status, StatusCode::METHOD_NOT_ALLOWED, "{file} uses {path}: {}", answer.text);
@@ -92,4 +99,20 @@ async fn every_api_path_in_page_exists() {
         }
     }
     assert!(count > 20, "only {count} paths found in the page");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_text_in_page_exists() {
+    let kitchen = Kitchen::without_menu(1).await;
+    let texts = kitchen.get("/text/en.json").await.expect(StatusCode::OK);
+    let mut count = 0;
+    for (path, file) in files(&kitchen).await {
+        for start in [" t(\"", "(t(\"", "[t(\"", "data-text=\""] {
+            for key in file.text.split(start).skip(1).filter_map(|rest| rest.split('"').next()) {
+                assert!(texts[key].is_string(), "{path} uses the unknown text {key}");
+                count += 1;
+            }
+        }
+    }
+    assert!(count > 100, "only {count} texts found in the page");
 }

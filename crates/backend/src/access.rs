@@ -7,6 +7,7 @@ use brigade_web::access::{Bucket, Credential, Gate, Limiter, token};
 
 use super::store::{self, Error, Holder, Role, TokenRow};
 use super::{Backend, Options};
+use brigade_web::guest::Signer;
 use brigade_web::shares::Shares;
 
 /// Name given to callers that authenticate with `operator_token`.
@@ -95,6 +96,18 @@ impl Backend {
     pub(crate) async fn is_still_valid(&self, caller: &Caller) -> Result<bool, Error> {
         let Some(token) = &caller.token else { return Ok(true) };
         Ok(caller.is_unexpired(wall_ms()) && self.store().token(&token.hash).await?.is_some())
+    }
+
+    /// Returns the unexpired token with this key, for signing guest links. A weak token is refused, because a link would let its holder
+    /// test guesses offline.
+    pub(crate) async fn find_signer(&self, key: &str) -> Result<Option<Signer>, Error> {
+        let hash = if key.is_empty() {
+            self.options().operator_token.as_deref().filter(|_| !self.options().has_weak_token()).map(token::hash)
+        } else {
+            let row = self.store().token_by_id(key).await?;
+            row.filter(|row| row.ends_wall().is_none_or(|ends| wall_ms() < ends)).map(|row| row.hash)
+        };
+        Ok(hash.map(|hash| Signer { id: key.to_owned(), hash }))
     }
 
     /// Updates the token's last-used hour, unless it is already current. A failure does not affect the request.

@@ -3,14 +3,13 @@
 use serde_json::Value;
 
 use super::table::pairs;
-use super::{Failure, Out, Session, alarm, holds, span, text};
+use super::{Failure, Out, Session, holds, span, text};
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     let answer = session.client.get("/v1/kitchen").await?;
-    if answer["devices_silent"] == true {
-        alarm::print(&session.client.get("/v1/devices").await.unwrap_or_default());
-    }
-    session.print(out, &answer, show)
+    // Shops may not read the headline, and earlier releases have none.
+    let headline = session.client.get("/v1/headline").await.map(|headline| text(&headline, "/text") + "\n\n");
+    session.print(out, &answer, |kitchen| headline.unwrap_or_default() + &show(kitchen))
 }
 
 /// Formats the kitchen's name, together with its title if it has one.

@@ -55,7 +55,7 @@ pub async fn wait_for(
 }
 
 /// `GET /v1/orders/{id}/events`: streams the history of an order until the order is closed. To resume the stream, set `Last-Event-ID` to the last
-/// revision received.
+/// revision received. `event: position` starts the stream, and keeps an idle stream open.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/events",
@@ -99,7 +99,7 @@ fn messages(
     async_stream::stream! {
         let _place = place;
         let mut signal = backend.signals().subscribe_to_order(&row.id);
-        yield Ok(Message::default().retry(Duration::from_secs(1)).comment("history of an order"));
+        yield Ok(position(after).retry(Duration::from_secs(1)));
         loop {
             signal.mark_unchanged();
             let Ok(lines) = lines_after(&backend, &caller, &row, after).await else { return };
@@ -114,11 +114,16 @@ fn messages(
             }
             match backend.0.stop.run_until_cancelled(timeout(caller.limit_wait(IDLE), signal.changed())).await {
                 Some(Ok(_)) => {}
-                Some(Err(_)) => yield Ok(Message::default().comment("no change")),
+                Some(Err(_)) => yield Ok(position(after)),
                 None => return,
             }
         }
     }
+}
+
+/// Returns a message without a change. It has data, because some clients pass on comments as empty messages.
+fn position(revision: u64) -> Message {
+    Message::default().event("position").data(format!(r#"{{"revision":{revision}}}"#))
 }
 
 /// Checks the token after reading, so that a change made after a revocation is never sent.

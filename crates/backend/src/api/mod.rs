@@ -11,6 +11,7 @@ mod exchange;
 mod extract;
 mod follow;
 mod guard;
+mod guest;
 mod health;
 mod imports;
 mod items;
@@ -71,6 +72,7 @@ impl Backend {
         router
             .route_layer(middleware::from_fn_with_state((self.clone(), actions), guard::guard))
             .route("/openapi.json", axum::routing::get(move || health::openapi(json.clone())))
+            .merge(page::files())
             .fallback(unknown_route)
             .method_not_allowed_fallback(method_not_allowed)
             .layer(DefaultBodyLimit::max(BODY_MAX))
@@ -86,6 +88,8 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(orders::cancel))
         .routes(routes!(items::replace_items))
         .routes(routes!(orders::history))
+        .routes(routes!(guest::issue_link))
+        .routes(routes!(guest::show))
         .routes(routes!(orders::decide))
         .routes(routes!(follow::events))
         .routes(routes!(orders::quote))
@@ -113,7 +117,6 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(health::readyz))
         .routes(routes!(health::metrics))
         .routes(routes!(page::page))
-        .routes(routes!(page::style))
 }
 
 async fn unknown_route() -> Problem {

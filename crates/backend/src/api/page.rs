@@ -1,7 +1,19 @@
-//! The operator's web page: a single file with a small script and no external resources. It asks for a token and shows data from the API.
+//! Serves the operator's web page and the guest's page. They request their data from the API.
 
-use axum::http::header;
-use axum::response::{Html, IntoResponse};
+use axum::Router;
+use axum::http::HeaderMap;
+use axum::response::Response;
+
+use brigade_web::page::{DESIGN, File, ORDERING, route_files};
+
+use crate::Backend;
+
+const INDEX: File = File { path: "/", text: include_str!("../../../../assets/backend.html") };
+
+/// Returns the routes of the static files. They are left out of the OpenAPI description, because no API client needs them.
+pub fn files() -> Router<Backend> {
+    route_files(&[DESIGN, ORDERING, brigade_web::assets!["page/backend.js"]], |_| String::new())
+}
 
 /// `GET /`: returns the operator's page. It contains no data; its script fetches the data with the operator's token.
 #[utoipa::path(
@@ -10,24 +22,11 @@ use axum::response::{Html, IntoResponse};
     operation_id = "load_page",
     tag = "operation",
     security(()),
-    responses((status = 200, body = String, content_type = "text/html")),
+    responses(
+        (status = 200, body = String, content_type = "text/html"),
+        (status = 304, description = "The cached version is up to date."),
+    ),
 )]
-pub async fn page() -> impl IntoResponse {
-    // Allow no external resources. Text reported by a kitchen is displayed as text and can't run as a script.
-    let policy =
-        "default-src 'none'; style-src 'self'; script-src 'unsafe-inline'; connect-src 'self'; frame-ancestors 'none'";
-    ([(header::CONTENT_SECURITY_POLICY, policy)], Html(include_str!("../../../../assets/backend.html")))
-}
-
-/// `GET /brigade.css`: returns the style sheet, which the kitchen's page also uses.
-#[utoipa::path(
-    get,
-    path = "/brigade.css",
-    operation_id = "load_style",
-    tag = "operation",
-    security(()),
-    responses((status = 200, body = String, content_type = "text/css")),
-)]
-pub async fn style() -> impl IntoResponse {
-    ([(header::CONTENT_TYPE, "text/css; charset=utf-8")], include_str!("../../../../assets/brigade.css"))
+pub async fn page(headers: HeaderMap) -> Response {
+    INDEX.serve(&headers, String::new)
 }

@@ -52,6 +52,10 @@ pub struct OrderView {
     pub promise_ms: u64,
     /// Time remaining until the promised delivery time, in milliseconds; negative if overdue.
     pub promise_in_ms: i64,
+    /// Same as `promise_in_ms`, under the name that the kitchen's API uses.
+    pub promised_in_ms: i64,
+    /// Promised delivery time.
+    pub promised_at: String,
     /// Requested time of an order for later.
     pub ready_at: Option<String>,
     /// True if this is an order for later that is not yet due to start.
@@ -96,6 +100,8 @@ impl OrderView {
             guest_name: row.body.guest_name.clone(),
             reference: row.body.reference.clone(),
             promise_in_ms: promised as i64 - wall as i64,
+            promised_in_ms: promised as i64 - wall as i64,
+            promised_at: rfc3339(promised),
             place: row.body.place,
             client: row.client.clone(),
             revision: row.revision,

@@ -110,6 +110,10 @@ impl Store {
         row.as_ref().map(token_of).transpose()
     }
 
+    pub async fn token_by_id(&self, id: &str) -> Result<Option<TokenRow>, Error> {
+        token_in(&mut *self.read.acquire().await?, id).await
+    }
+
     /// Returns all tokens, oldest first.
     pub async fn tokens(&self) -> Result<Vec<TokenRow>, Error> {
         let rows = sqlx::query("SELECT * FROM tokens ORDER BY created_wall, id").fetch_all(&self.read).await?;

@@ -137,6 +137,19 @@ both! {
         assert!(text.contains("id: 3") && text.contains("CANCELLED"), "{text}");
     }
 
+    async fn guest_link_shows_only_its_own_order(site: Site) {
+        let _line = site.first.register("k1").await;
+        site.first.place("o1").await;
+        site.first.place("o2").await;
+        let (_, link) = site.first.call(&site.first.client, Method::GET, "/v1/orders/o1/guest-link", None).await;
+        let key = link["key"].as_str().unwrap();
+        let (status, seen) = site.first.call("", Method::GET, &format!("/guest/o1?key={key}"), None).await;
+        assert_eq!((status, seen["stage"].as_str()), (StatusCode::OK, Some("accepted")), "{seen}");
+        for forged in [format!("o2?key={key}"), format!("o1?key={key}0"), "o1?key=%00~0".to_owned()] {
+            assert_eq!(site.first.call("", Method::GET, &format!("/guest/{forged}"), None).await.0, StatusCode::NOT_FOUND);
+        }
+    }
+
     async fn paging_returns_every_order_once(site: Site) {
         let _line = site.first.register("k1").await;
         for n in 0..7 {

@@ -65,7 +65,9 @@ async fn routes_in_openapi_document_exist_and_require_token() {
             .expect("the client can be built")
             .request(method.clone(), format!("{}{path}", site.first.url));
         let response = request.header("content-type", "application/json").body("{}").send().await.unwrap();
-        let expected = if open { StatusCode::OK } else { StatusCode::UNAUTHORIZED };
+        // A guest needs a key instead of a token.
+        let without_token = if path.starts_with("/guest/") { StatusCode::BAD_REQUEST } else { StatusCode::OK };
+        let expected = if open { without_token } else { StatusCode::UNAUTHORIZED };
         assert_eq!(response.status(), expected, "{method} {path}");
     }
 }

@@ -2,7 +2,8 @@
 
 use std::net::SocketAddr;
 
-use jiff::civil::{Date, Time};
+use jiff::Timestamp;
+use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
@@ -57,7 +58,26 @@ impl SiteConfig {
         }
     }
 
-    fn find_day_start(&self, date: Date) -> Result<u64, String> {
+    /// Formats a time of day, such as `19:04`. UTC is named, because it is the default and rarely the reader's zone.
+    pub fn format_time(&self, wall_ms: u64) -> String {
+        let format = if self.time_zone == "UTC" { "%H:%M UTC" } else { "%H:%M" };
+        self.to_local(wall_ms).strftime(format).to_string()
+    }
+
+    /// Returns the date of the business day that contains this time.
+    pub fn find_business_day(&self, wall_ms: u64) -> Date {
+        let local = self.to_local(wall_ms);
+        let is_early = self.parse_day_start().is_ok_and(|start| local.time() < start);
+        local.date().yesterday().ok().filter(|_| is_early).unwrap_or(local.date())
+    }
+
+    fn to_local(&self, wall_ms: u64) -> DateTime {
+        let time = i64::try_from(wall_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+        self.load_zone().unwrap_or(TimeZone::UTC).to_datetime(time.unwrap_or(Timestamp::MAX))
+    }
+
+    /// Returns the start of a business day, in milliseconds since 1970.
+    pub fn find_day_start(&self, date: Date) -> Result<u64, String> {
         // If a clock change skips the start time, the start is delayed by the length of the gap. If the time occurs twice, the first
         // occurrence is used.
         let start = self.load_zone()?.to_timestamp(date.to_datetime(self.parse_day_start()?));

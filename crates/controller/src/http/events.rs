@@ -12,18 +12,20 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::sse::Event as Message;
 use axum::response::{IntoResponse, Response};
-use futures::Stream;
+use futures::{Stream, StreamExt};
 use serde::Deserialize;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 use utoipa::IntoParams;
 
+use brigade_kitchen::OrderId;
 use brigade_replica::{EventsError, RaftNode};
 use brigade_web::{IDLE, event_stream, last_event_id};
 
 use super::access::Caller;
 use super::answer::{INDEX_HEADER, LEADER_WAIT, RETRY_PAUSE};
+use super::event_filter::Filter;
 use super::extract::{Consistency, Query};
 use super::health;
 use super::problems::{Kind, Problem};
@@ -45,7 +47,7 @@ const WAIT_S_MAX: u64 = 60;
 const DELIVERIES_PER_S: u32 = 5_000;
 
 /// Query parameters: `?after=INDEX` for streams, and also `&wait=SECONDS&limit=N` for polls.
-#[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
+#[derive(Clone, Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct EventsQuery {
@@ -60,6 +62,13 @@ pub struct EventsQuery {
     #[serde(default)]
     #[param(minimum = 1, maximum = 1_000)]
     limit: Option<usize>,
+    /// Return only these kinds of event, separated by commas, such as `order_changed,order_accepted`.
+    #[serde(default)]
+    event: Option<String>,
+    /// Return only events of this order.
+    #[serde(default)]
+    #[param(value_type = Option<brigade_protocol::Id>)]
+    order: Option<OrderId>,
     /// Use `stale` to keep receiving events from a replica that has lost contact with the others. By default, such a replica returns 503 and
     /// closes its streams.
     #[serde(default)]
@@ -72,7 +81,7 @@ pub struct EventsQuery {
 /// The stream uses server-sent events. Each message has the events of one log entry as its `data` and the log index as its `id`. To resume after a
 /// disconnection, send the last `id` as `Last-Event-ID` or `after`. This works with every replica, even after a failover.
 ///
-/// A message without data only reports the current log index. `event: gone` ends the stream if the replica no longer has the next events. `event:
+/// `event: position` reports only the current log index. It starts the stream, and keeps an idle stream open. `event: gone` ends the stream if the replica no longer has the next events. `event:
 /// cut-off` ends the stream if the replica has lost contact with the other replicas.
 #[utoipa::path(
     get,
@@ -104,7 +113,8 @@ pub async fn events(
 ) -> Result<Response, Problem> {
     let after = last_event_id(&headers, "a log index")?.or(query.after);
     let after = after.unwrap_or_else(|| api.node().applied_index());
-    let tail = Tail::new(&api, after, query.consistency, super::shares::take(&api.0.shares, &caller)?);
+    let filter = Filter::new(query.event.as_deref(), query.order.as_ref())?;
+    let tail = Tail::new(&api, after, filter, query.consistency, super::shares::take(&api.0.shares, &caller)?);
     tail.check().await?;
     match query.wait {
         Some(wait_s) => poll(tail, wait_s, query.limit.unwrap_or(PAGE)).await,
@@ -136,8 +146,10 @@ async fn stream(api: &Api, caller: Caller, mut tail: Tail) -> Result<Response, P
     let permit =
         permit.map_err(|_| Problem::new(Kind::TooManyStreams, "use another replica, or poll with wait=SECONDS"))?;
     // Read the first page before the response headers are sent. Missing events then cause status 410 instead of a broken stream.
+    let start = position(tail.after).retry(Duration::from_secs(1));
     let first = tail.page(PAGE).await?;
-    Ok(event_stream(messages(api.clone(), caller, tail, first, permit)))
+    let messages = messages(api.clone(), caller, tail, first, permit);
+    Ok(event_stream(futures::stream::iter([Ok(start)]).chain(messages)))
 }
 
 fn messages(
@@ -149,7 +161,6 @@ fn messages(
 ) -> impl Stream<Item = Result<Message, Infallible>> {
     async_stream::stream! {
         let _permit = permit;
-        yield Ok(Message::default().retry(Duration::from_secs(1)).comment("kitchen events"));
         let mut entries = first;
         loop {
             for entry in &entries {
@@ -160,8 +171,7 @@ fn messages(
                     yield Ok(Message::default().event("cut-off").data(problem.detail()));
                     return;
                 }
-                // Send a message with only an ID. Browsers store the ID, but do not dispatch an event.
-                yield Ok(Message::default().id(tail.after.to_string()));
+                yield Ok(position(tail.after));
             }
             tail.pause().await;
             // End the stream if its token has expired or been revoked. This is checked after each delivery, and regularly while the stream is idle.
@@ -183,10 +193,16 @@ fn message(line: &Line) -> Message {
     Message::default().id(line.index.to_string()).data(&line.text)
 }
 
+/// Returns a message without events. It has data, because some clients pass on comments and bare IDs as empty messages.
+fn position(index: u64) -> Message {
+    Message::default().event("position").id(index.to_string()).data(format!(r#"{{"index":{index},"events":[]}}"#))
+}
+
 /// A reader's position in the event log, with the signals that wake the reader.
 struct Tail {
     api: Api,
     after: u64,
+    filter: Filter,
     applied: watch::Receiver<u64>,
     stop: CancellationToken,
     consistency: Consistency,
@@ -194,9 +210,9 @@ struct Tail {
 }
 
 impl Tail {
-    fn new(api: &Api, after: u64, consistency: Consistency, share: Option<Place>) -> Self {
+    fn new(api: &Api, after: u64, filter: Filter, consistency: Consistency, share: Option<Place>) -> Self {
         let stop = api.sources().stop.clone();
-        Self { api: api.clone(), after, applied: api.node().applied_watch(), stop, consistency, _share: share }
+        Self { api: api.clone(), after, filter, applied: api.node().applied_watch(), stop, consistency, _share: share }
     }
 
     /// Returns an error if this replica is cut off, because it might then miss events without noticing. Waits up to `LEADER_WAIT` for an
@@ -232,6 +248,11 @@ impl Tail {
             if !entries.is_empty() {
                 return Ok(entries);
             }
+            // The filter may have removed a whole page, although more entries are available.
+            if self.after < *self.applied.borrow() && Instant::now() < until && !self.stop.is_cancelled() {
+                tokio::task::yield_now().await;
+                continue;
+            }
             let changed = self.stop.run_until_cancelled(timeout_at(until, self.applied.changed()));
             match changed.await {
                 Some(Ok(Ok(()))) => {}
@@ -255,7 +276,7 @@ impl Tail {
             Some(last) => self.after = last.index.max(upto).max(after),
             None => self.after = after.max(upto),
         }
-        Ok(entries)
+        Ok(entries.into_iter().filter_map(|line| self.filter.apply(line)).collect())
     }
 }
 

@@ -6,9 +6,10 @@ use axum::http::StatusCode;
 
 use brigade_replica::Sideline;
 
-use super::Api;
+use super::access::Mode;
 use super::problems::{Kind, Problem};
 use super::views::cluster::ReadyView;
+use super::{Api, headline};
 
 /// Maximum apply lag, in committed entries, for a replica to count as ready.
 const BEHIND_MAX: u64 = 1_000;
@@ -50,9 +51,16 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
     ),
 )]
 pub async fn readyz(State(api): State<Api>) -> (StatusCode, Json<ReadyView>) {
-    let reasons = reasons(&api).await;
+    let cut_off = cut_off(&api).await;
+    // This route needs no token, so it names devices and people only if the whole API is open.
+    let headline = match api.sources().access.mode {
+        Mode::Open => Some(headline::read(&api, cut_off.is_some()).body),
+        Mode::Tokens => cut_off.is_some().then(headline::without_controller),
+    };
+    let reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off).collect();
+    let headline = headline.map(|headline| headline.text);
     let status = if reasons.is_empty() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (status, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings: warnings(&api) }))
+    (status, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings: warnings(&api), headline }))
 }
 
 fn warnings(api: &Api) -> Vec<String> {
@@ -64,7 +72,7 @@ fn warnings(api: &Api) -> Vec<String> {
     space.is_low().then_some(low).into_iter().chain(in_maintenance).chain(api.node().clock_warning()).collect()
 }
 
-async fn reasons(api: &Api) -> Vec<String> {
+fn reasons(api: &Api) -> Vec<String> {
     let node = api.node();
     let mut reasons = Vec::new();
     if let Some(reason) = node.watch_fatal().borrow().as_ref() {
@@ -74,7 +82,6 @@ async fn reasons(api: &Api) -> Vec<String> {
     if behind > BEHIND_MAX {
         reasons.push(format!("{behind} committed log entries have not been applied yet"));
     }
-    reasons.extend(cut_off(api).await);
     reasons
 }
 

@@ -40,7 +40,7 @@ pub struct ListQuery {
 pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<Answer<Items<IncidentView>>, Problem> {
     let read = api.read(q.consistency, |kitchen, now| {
         let incidents = kitchen.incidents().filter(|i| q.open.is_none_or(|open| open == i.answer.is_none()));
-        incidents.map(|i| IncidentView::of(i, now)).collect()
+        incidents.map(|i| IncidentView::of(i, kitchen, now)).collect()
     });
     Ok(read.await?.map(|items| Items { items }))
 }
@@ -76,7 +76,8 @@ pub async fn decide(
     let asked = requester.audit_context(&Word { actor: Some(body.actor), reason: Some(body.reason) })?;
     let (actor, reason) = (asked.actor.clone(), asked.reason.clone());
     api.write(asked, Command::DecideIncident { incident: id, decision, actor, reason }).await?;
-    let seen = api.read_now(|kitchen, now| kitchen.incidents().find(|i| i.id == id).map(|i| IncidentView::of(i, now)));
+    let seen = api
+        .read_now(|kitchen, now| kitchen.incidents().find(|i| i.id == id).map(|i| IncidentView::of(i, kitchen, now)));
     seen.or(|| Refusal::UnknownIncident { incident: id }.into())
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use utoipa::{IntoParams, ToSchema};
 
 use brigade_kitchen::order::{archive_number_key, number_of};
-use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, OrderId};
+use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId};
 use brigade_replica::ArchiveRow;
 use brigade_web::page_limit;
 
@@ -98,7 +98,7 @@ pub async fn list(
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
     let page = Page { filter, limit, cursor: query.cursor, direction: query.order };
     // Read the open orders first. An order that is closed in the meantime is then found twice instead of being missed.
-    let open = api.read(query.consistency, |kitchen, now| page.open(&caller, kitchen, now)).await?;
+    let open = api.read(query.consistency, |kitchen, now| page.open(&api, &caller, kitchen, now)).await?;
     if filter.is_open_only() {
         return Ok(open.map(|orders| page.build_page(Found { orders, scanned_upto: None })));
     }
@@ -120,18 +120,20 @@ impl Page {
         }
     }
 
-    fn open(&self, caller: &Caller, kitchen: &Kitchen, now: Millis) -> BTreeMap<u64, OrderView> {
+    fn open(&self, api: &Api, caller: &Caller, kitchen: &Kitchen, now: Millis) -> BTreeMap<u64, OrderView> {
         let mut orders: Vec<_> = kitchen
             .orders()
             .filter(|o| self.filter.matches(o) && self.is_after_cursor(o.number) && caller.may_see(o))
-            .map(|o| (o.number, o))
             .collect();
-        orders.sort_unstable_by_key(|(number, _)| *number);
+        orders.sort_unstable_by_key(|order| order.number);
         if self.direction == Direction::Newest {
             orders.reverse();
         }
         orders.truncate(self.limit + 1);
-        orders.into_iter().map(|(number, order)| (number, OrderView::open(order, kitchen, now))).collect()
+        let forecasts = api.0.forecasts.list(&orders, kitchen, now);
+        let view =
+            |(order, forecast): (&Order, _)| (order.number, OrderView::with_forecast(order, kitchen, now, forecast));
+        orders.into_iter().zip(forecasts).map(view).collect()
     }
 
     fn closed(&self, api: &Api, caller: &Caller) -> Result<Found, Problem> {

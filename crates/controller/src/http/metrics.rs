@@ -11,6 +11,7 @@ use axum::response::IntoResponse;
 use brigade_kitchen::Kitchen;
 
 use super::Api;
+use super::headline::{Headline, Level};
 use super::views::cluster::ClusterView;
 
 /// `GET /metrics`: returns metrics in Prometheus' text format.
@@ -25,6 +26,7 @@ pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let mut page = Page::default();
     page.add_kitchen(&api.node().kitchen());
     page.add_cluster(&super::cluster::show(State(api.clone())).await.body, api.node().is_leading());
+    page.add_headline(&super::headline::show(State(api.clone())).await.body);
     let is_suspect = api.node().clock_warning().is_some();
     page.gauge("brigade_clock_suspect", "1 if this replica's wall clock may be wrong.", is_suspect.into());
     if let Some(more) = &api.sources().more_metrics {
@@ -58,6 +60,13 @@ impl Page {
     /// Adds a duration in seconds, Prometheus' base unit, from a value in milliseconds.
     fn seconds(&mut self, name: &str, help: &str, ms: u64) {
         let _ = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} gauge\n{name} {}.{:03}", ms / 1_000, ms % 1_000);
+    }
+
+    fn add_headline(&mut self, headline: &Headline) {
+        // The text for level 0 contains a time, so it would start a new series every minute.
+        let text = if headline.level == Level::Ok { "" } else { &headline.text };
+        let help = "Level of the kitchen's headline: 0 ok, 1 warning, 2 alarm.";
+        self.add("brigade_headline_level", "gauge", help, [(labels(&[("text", text)]), headline.level as u64)]);
     }
 
     fn add_kitchen(&mut self, kitchen: &Kitchen) {

@@ -18,10 +18,14 @@ mod decoders;
 mod describe;
 mod devices;
 mod edge;
+mod event_filter;
 mod events;
 mod extract;
 mod food_safety;
+mod forecasts;
 mod forward;
+mod guest;
+mod headline;
 mod health;
 mod history;
 mod incidents;
@@ -119,6 +123,8 @@ struct Inner {
     large_bodies: Arc<Semaphore>,
     /// The latest events, shared by all streams and polls.
     recent: recent::Recent,
+    /// Recent forecasts for open orders.
+    forecasts: forecasts::Forecasts,
     /// Permits for backups.
     backups: Arc<Semaphore>,
     /// Permits for event streams. A stream can stay open indefinitely.
@@ -153,10 +159,12 @@ impl Api {
             large_bodies,
             backups,
             recent: recent::Recent::default(),
+            forecasts: forecasts::Forecasts::default(),
             streams,
             shares: brigade_web::shares::Shares::new(shares::SHARE_MAX),
         }));
         router
+            .merge(page::files())
             .fallback(unknown_route)
             .method_not_allowed_fallback(method_not_allowed)
             .layer(middleware::from_fn_with_state(api.clone(), edge::edge))
@@ -184,7 +192,7 @@ fn routes() -> OpenApiRouter<Api> {
         .merge(device_routes())
         .merge(kitchen_routes())
         .merge(operator_routes())
-        .merge(page::routes())
+        .routes(routes!(page::index))
         .routes(routes!(health::livez))
         .routes(routes!(health::readyz))
         .routes(routes!(metrics::metrics))
@@ -196,6 +204,8 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(list::list, orders::create))
         .routes(routes!(orders::show, orders::place, orders::withdraw))
         .routes(routes!(history::show))
+        .routes(routes!(guest::issue_link))
+        .routes(routes!(guest::show))
         .routes(routes!(orders::cancel))
         .routes(routes!(orders::collect))
         .routes(routes!(order_changes::undo_collection))
@@ -226,12 +236,14 @@ fn device_routes() -> OpenApiRouter<Api> {
 fn kitchen_routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(kitchen::show))
+        .routes(routes!(headline::show))
         .routes(routes!(kitchen::drain))
         .routes(routes!(kitchen::undrain))
         .routes(routes!(kitchen::hold))
         .routes(routes!(kitchen::resume))
         .routes(routes!(recipes::settings, recipes::configure))
         .routes(routes!(kitchen::statistics))
+        .routes(routes!(food_safety::production::show))
         .routes(routes!(recipes::list))
         .routes(routes!(recipes::show, recipes::put, menu::remove_recipe))
         .routes(routes!(menu::show))

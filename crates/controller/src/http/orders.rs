@@ -17,6 +17,7 @@ use super::Api;
 use super::access::Caller;
 use super::answer::Answer;
 use super::extract::{Consistency, Existing, Id, Json, MaybeJson, Plain, Query, key_of};
+use super::forecasts::Forecast;
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::order::OrderView;
@@ -135,7 +136,10 @@ pub async fn place(
         Reply::Placed { created, .. } => created,
         Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
     };
-    let mut answer = api.find_here(&id, OrderView::open, OrderView::archived).await?;
+    let open = |order: &Order, kitchen: &Kitchen, now| {
+        OrderView::with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now))
+    };
+    let mut answer = api.find_here(&id, open, OrderView::archived).await?;
     answer.status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = answer.into_response();
     if let Some(location) = brigade_web::locate_order(&method, id.as_str()) {
@@ -207,7 +211,10 @@ pub async fn show(
     Id(id): Id<OrderId>,
     Query(query): Query<Plain>,
 ) -> Result<Answer<OrderView>, Problem> {
-    api.find(&caller, query.consistency, &id, OrderView::forecast, OrderView::archived).await
+    let open = |order: &Order, kitchen: &Kitchen, now| {
+        OrderView::with_forecast(order, kitchen, now, Forecast::compute(order, kitchen))
+    };
+    api.find(&caller, query.consistency, &id, open, OrderView::archived).await
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.
@@ -336,6 +343,6 @@ impl Api {
     }
 }
 
-fn unknown(id: &OrderId) -> Problem {
+pub(super) fn unknown(id: &OrderId) -> Problem {
     Refusal::UnknownOrder { order: id.clone() }.into()
 }

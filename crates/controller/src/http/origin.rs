@@ -2,8 +2,8 @@
 //! use this API from a browser.
 //!
 //! If the replica that served a page fails, the page switches to another replica. For the browser, these replicas have different origins, so the API
-//! addresses of all members are allowed as origins. Pages from these origins can send GET requests, open streams, and POST JSON. They can't use
-//! cookies, other methods, or headers other than `content-type` and `authorization`.
+//! addresses of all members are allowed as origins. Pages from these origins can use the whole API. They can't use
+//! cookies, or headers other than `content-type` and `authorization`.
 //!
 //! Other pages can't read any responses. Their writes are refused, because browsers send forms to other origins without a preflight request.
 //! Non-browser clients send no `Origin` header and are not affected.
@@ -18,7 +18,7 @@ use super::access;
 use super::problems::{Kind, Problem};
 
 /// CORS allowlists for pages served by another replica: methods, request headers and exposed response headers.
-const METHODS: HeaderValue = HeaderValue::from_static("GET, POST");
+const METHODS: HeaderValue = HeaderValue::from_static("GET, POST, PUT, DELETE");
 const HEADERS: HeaderValue = HeaderValue::from_static("authorization, content-type");
 const EXPOSED: HeaderValue = HeaderValue::from_static("brigade-index, brigade-node, brigade-leader, date");
 /// How long browsers may cache a preflight response, in seconds.

@@ -27,9 +27,12 @@ pub struct Line {
 
 impl Line {
     pub fn of(observed: &Observed) -> Self {
-        let entry = Arc::new(EntryView::of(observed));
+        Self::new(EntryView::of(observed))
+    }
+
+    pub fn new(entry: EntryView) -> Self {
         let text = serde_json::to_string(&entry).unwrap_or_default().into();
-        Self { index: observed.index, entry, text }
+        Self { index: entry.index, entry: Arc::new(entry), text }
     }
 }
 

@@ -12,6 +12,7 @@ use super::memory::{Memory, Pulse};
 
 /// How the node in charge must handle a message.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "each value is matched at once, and never stored")]
 pub enum Meaning {
     /// A heartbeat. The node in charge responds with a start lease.
     Beat(DeviceId, Heartbeat),

@@ -21,13 +21,13 @@ use super::view::{Identity, View};
 use brigade_net::clock;
 use brigade_net::secret;
 use brigade_protocol::{Attempt, Id, Verdict};
+use brigade_web::page::{DESIGN, File, route_files};
 use brigade_web::{bearer, parse_json, problems};
 
 /// Long-poll timeout. Must be shorter than `AWAY_MS`.
 const WAIT_MAX: Duration = Duration::from_secs(3);
 /// Maximum size of a request body, in bytes.
 const BODY_MAX: usize = 4_096;
-const POLICY: &str = "default-src 'none'; img-src data:; style-src 'self'; script-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 problems! {
     /// The token is missing or wrong.
@@ -44,11 +44,10 @@ problems! {
     Invalid = 422 "invalid" "Invalid request",
 }
 
-const FILES: [(&str, &str, &str); 4] = [
-    ("/", "text/html; charset=utf-8", include_str!("../../../../assets/human/human.html")),
-    ("/brigade.css", "text/css; charset=utf-8", include_str!("../../../../assets/brigade.css")),
-    ("/human.css", "text/css; charset=utf-8", include_str!("../../../../assets/human/human.css")),
-    ("/human.js", "text/javascript; charset=utf-8", include_str!("../../../../assets/human/human.js")),
+const FILES: &[File] = &[
+    File { path: "/", text: include_str!("../../../../assets/human/human.html") },
+    File { path: "/human.css", text: include_str!("../../../../assets/human/human.css") },
+    File { path: "/human.js", text: include_str!("../../../../assets/human/human.js") },
 ];
 
 /// Access rules for the page.
@@ -82,10 +81,7 @@ pub fn router(tablet: Tablet) -> Router {
         .route("/desk/word", post(word))
         .route("/desk/hands", post(hands))
         .layer(middleware::from_fn_with_state(tablet.clone(), with_token));
-    let files = FILES.into_iter().fold(Router::new(), |router, (path, kind, text)| {
-        router.route(path, get(async move || ([(header::CONTENT_TYPE, kind)], text)))
-    });
-    desk.merge(files)
+    desk.merge(route_files(&[DESIGN, FILES], |_| String::new()))
         .fallback(async || Problem::new(Kind::UnknownRoute, "this path does not exist: the page is at /"))
         .layer(axum::extract::DefaultBodyLimit::max(BODY_MAX))
         .layer(middleware::from_fn_with_state(tablet.clone(), check_origin))
@@ -203,7 +199,6 @@ async fn check_origin(State(tablet): State<Tablet>, request: Request, next: Next
     }
     let mut response = next.run(request).await;
     let headers = response.headers_mut();
-    headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-cache"));
     response

@@ -23,9 +23,11 @@ const KEYS: [(&str, &str); 6] = [
 
 /// Draws the whole screen. The terminal can have any size; 80 × 24 shows everything.
 pub fn draw(frame: &mut Frame, screen: &Screen) {
-    let parts = Layout::vertical([Constraint::Length(2), Constraint::Fill(1), Constraint::Length(1)]);
+    let parts = Layout::vertical([Constraint::Length(3), Constraint::Fill(1), Constraint::Length(1)]);
     let [top, body, foot] = parts.areas(frame.area());
-    frame.render_widget(Paragraph::new(head::lines(screen)), top);
+    let lines = head::lines(screen);
+    let head = if lines.len() == 1 { Paragraph::new(lines).wrap(Wrap { trim: false }) } else { Paragraph::new(lines) };
+    frame.render_widget(head, top);
     match screen.pane {
         Pane::Kitchen => kitchen(frame, body, screen),
         Pane::Orders => table(frame, body, screen, "orders", &rows::orders(screen), screen.scroll),

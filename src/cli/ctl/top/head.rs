@@ -1,4 +1,4 @@
-//! Builds the two-line header, which shows the kitchen's status, the node in charge, open work and throughput.
+//! Builds the three-line header, which shows the kitchen's headline and status, the node in charge, open work and throughput.
 
 use ratatui::text::{Line, Span};
 use serde_json::Value;
@@ -7,13 +7,15 @@ use super::super::{alarm, text};
 use super::paint::Tone;
 use super::screen::Screen;
 
-/// Returns the two header lines, or the alarm if no replica controls the kitchen.
+/// Returns the header lines. An alarm replaces the figures, because it can fill several lines.
 pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
-    if screen.seen.is_cut_off || screen.seen.kitchen["devices_silent"] == true {
-        let red = |line| Line::from(Span::styled(format!(" {line}"), screen.style(Tone::Bad)));
-        return alarm::lines(&screen.seen.devices).map(red).into();
+    let headline = &screen.seen.headline;
+    let line = |text: String, tone| Line::from(Span::styled(format!(" {text}"), screen.style(tone)));
+    if screen.seen.is_cut_off || headline["level"] == "alarm" {
+        return vec![line(alarm::describe(headline), Tone::Bad)];
     }
-    vec![standing(screen), figures(screen)]
+    let tone = if headline["level"] == "ok" { Tone::Good } else { Tone::Warning };
+    vec![line(text(headline, "/text"), tone), standing(screen), figures(screen)]
 }
 
 /// Formats a stage's name and its available and total executors, for example `ovens 3/4`.

@@ -19,6 +19,8 @@ pub struct Seen {
     pub cluster: Value,
     /// `/v1/kitchen`
     pub kitchen: Value,
+    /// `/v1/headline`, or null if the replica has none
+    pub headline: Value,
     /// `/v1/devices`
     pub devices: Value,
     /// `/v1/orders`: the oldest open orders
@@ -81,6 +83,7 @@ impl<'a> Link<'a> {
             url: url.to_owned(),
             cluster: self.ask(url, "/v1/cluster").await?,
             kitchen,
+            headline: super::super::alarm::read_headline(self.client, url).await,
             devices: self.ask(url, "/v1/devices?consistency=stale").await?,
             orders: self
                 .ask(url, &format!("/v1/orders?status={status}&order=oldest&limit=100&consistency=stale"))

@@ -20,6 +20,7 @@ fn dinner() -> Screen {
         url: "http://10.0.0.12:7400".to_owned(),
         cluster: all["cluster"].clone(),
         kitchen: all["kitchen"].clone(),
+        headline: serde_json::json!({ "level": "warning", "text": "Something is left in robot2: take it out." }),
         devices: all["devices"].clone(),
         orders: all["orders"].clone(),
         incidents: all["incidents"].clone(),
@@ -60,9 +61,10 @@ fn lost_connection_shows_error_and_keeps_countdowns_running() {
 fn alarm_is_shown_if_no_replica_controls_kitchen() {
     let mut screen = dinner();
     screen.seen.is_cut_off = true;
+    assert!(print(&screen, (80, 24)).contains("Nobody controls the kitchen. Check the ovens"));
+    let text = "Nobody controls the kitchen. Take the pizzas out of oven1, oven2 by hand. Stop robots at the machine.";
+    screen.seen.headline = serde_json::json!({ "level": "alarm", "text": text });
     assert_matches_golden_file("nobody", &screen, (80, 24));
-    let text = print(&screen, (80, 24));
-    assert!(text.contains("NOBODY CONTROLS THE KITCHEN"), "{text}");
 }
 
 #[test]
@@ -78,7 +80,7 @@ fn panes_handle_missing_data_and_any_terminal_size() {
 #[test]
 fn scrolling_stops_at_last_full_page() {
     let last = Screen { pane: Pane::Devices, scroll: 1_000, ..dinner() };
-    let text = print(&last, (80, 10));
+    let text = print(&last, (80, 11));
     assert!(text.contains("robot4") && !text.contains("camera1") && text.contains("devices: 6 to 9 of 9"), "{text}");
 }
 

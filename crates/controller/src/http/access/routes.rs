@@ -9,7 +9,7 @@ use brigade_kitchen::Role;
 /// Callers that may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Who {
-    /// Everyone, even without a token. Only for routes that return no data about the kitchen.
+    /// Everyone, even without a token. Only for routes that return no data about the kitchen, or check a signature.
     Anyone,
     /// Callers with one of these roles. Admins are always included.
     Roles(&'static [Role]),
@@ -61,11 +61,16 @@ const ADMIN_ONLY: Who = Who::Roles(&[]);
 pub type Rule = (&'static str, &'static str, Who);
 
 /// Routes that need no token. The web page and its files need none either (`page::is_file`).
-pub const OPEN: [Rule; 3] =
-    [("GET", "/livez", Who::Anyone), ("GET", "/readyz", Who::Anyone), ("GET", "/openapi.json", Who::Anyone)];
+pub const OPEN: [Rule; 4] = [
+    ("GET", "/livez", Who::Anyone),
+    ("GET", "/readyz", Who::Anyone),
+    ("GET", "/openapi.json", Who::Anyone),
+    // The handler checks the key of the guest's link.
+    ("GET", "/guest/{id}", Who::Anyone),
+];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 73] = [
+pub const RULES: [Rule; 76] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -74,6 +79,7 @@ pub const RULES: [Rule; 73] = [
     ("PUT", "/v1/orders/{id}", PLACE_ORDERS),
     ("DELETE", "/v1/orders/{id}", PLACE_ORDERS),
     ("GET", "/v1/orders/{id}/history", READ_ORDERS),
+    ("GET", "/v1/orders/{id}/guest-link", PLACE_ORDERS),
     ("POST", "/v1/orders/{id}/cancellation", PLACE_ORDERS),
     ("POST", "/v1/orders/{id}/collection", PLACE_ORDERS),
     ("POST", "/v1/orders/{id}/collection/undo", PLACE_ORDERS),
@@ -96,6 +102,7 @@ pub const RULES: [Rule; 73] = [
     ("POST", "/v1/devices/{id}/retire", OPERATE),
     ("POST", "/v1/devices/{id}/heat-off", OPERATE),
     ("GET", "/v1/kitchen", READ_ORDERS),
+    ("GET", "/v1/headline", READ_KITCHEN),
     ("POST", "/v1/kitchen/drain", OPERATE),
     ("POST", "/v1/kitchen/undrain", OPERATE),
     ("POST", "/v1/kitchen/hold", OPERATE),
@@ -103,6 +110,7 @@ pub const RULES: [Rule; 73] = [
     ("GET", "/v1/kitchen/settings", READ_KITCHEN),
     ("PUT", "/v1/kitchen/settings", ADMIN_ONLY),
     ("GET", "/v1/statistics", READ_KITCHEN),
+    ("GET", "/v1/production", READ_KITCHEN),
     ("GET", "/v1/recipes", READ_ORDERS),
     ("GET", "/v1/recipes/{id}", READ_ORDERS),
     ("PUT", "/v1/recipes/{id}", ADMIN_ONLY),

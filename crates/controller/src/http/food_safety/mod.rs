@@ -3,6 +3,7 @@
 //! Records are returned exactly as the kitchen wrote them, so anyone who has them can verify their hash chain independently
 //! (docs/operate/food-safety.md).
 
+pub mod production;
 mod reader;
 
 use axum::body::Body;

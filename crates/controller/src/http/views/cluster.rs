@@ -140,4 +140,7 @@ pub struct ReadyView {
     pub reasons: Vec<String>,
     /// Problems that need attention soon. The replica can still handle requests.
     pub warnings: Vec<String>,
+    /// Text of `/v1/headline`. If the API requires tokens, it is present only while this replica has no majority, and names no ovens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub headline: Option<String>,
 }

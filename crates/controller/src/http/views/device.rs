@@ -110,6 +110,9 @@ pub struct LaneView {
     pub attempts: Vec<String>,
     /// ID of the incident that asks an operator to clear the lane, if any.
     pub incident: Option<u64>,
+    /// Milliseconds until the watchdog ends the task on this lane, and its pizza is remade. The time keeps running during a hold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub times_out_in_ms: Option<i64>,
     /// On a conveyor: milliseconds until the pizza can fall off the belt. Absent if its position is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub falls_in_ms: Option<i64>,
@@ -135,7 +138,7 @@ impl DeviceView {
             estop: device.estop,
             errors: device.errors.clone(),
             actions: device.facts.actions.iter().map(|a| a.action.as_str()).collect(),
-            lanes: device.lanes.iter().map(|(lane, state)| LaneView::of(*lane, state, now)).collect(),
+            lanes: device.lanes.iter().map(|(lane, state)| LaneView::of(*lane, state, kitchen, now)).collect(),
             conveyor: device.facts.conveyor.map(ConveyorView::of),
             boot: device.boot.map(|boot| format!("{boot:016x}")),
             fence: device.fence.0,
@@ -166,13 +169,16 @@ impl QuarantineView {
 }
 
 impl LaneView {
-    fn of(lane: Lane, state: &LaneState, now: Millis) -> Self {
+    fn of(lane: Lane, state: &LaneState, kitchen: &Kitchen, now: Millis) -> Self {
         let content = state.content.map(|content| match content {
             Content::Unknown => "unknown".to_owned(),
             Content::Pizza(pizza) => pizza.to_string(),
         });
         let attempts = state.busy.iter().map(ToString::to_string).collect();
         let falls_in_ms = state.ride.filter(|ride| !ride.is_interrupted).map(|ride| until(ride.falls_at, now));
-        Self { lane, content, attempts, incident: state.blocked, falls_in_ms }
+        let timeouts =
+            state.busy.iter().filter_map(|id| kitchen.attempt(*id)).filter_map(|a| Some(a.started_at? + a.max_ms?));
+        let times_out_in_ms = timeouts.min().map(|at| until(at, now));
+        Self { lane, content, attempts, incident: state.blocked, times_out_in_ms, falls_in_ms }
     }
 }

@@ -4,9 +4,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_kitchen::incident::{Incident, Question};
-use brigade_kitchen::{Decision, DeviceId, Escalation, Lane, Millis, Place, Uncontrolled};
+use brigade_kitchen::{Decision, DeviceId, Escalation, Kitchen, Lane, Millis, Place, Uncontrolled};
 use brigade_protocol::Id;
+use brigade_web::Message;
 
+use super::question::word_question;
 use super::time::{rfc3339, until};
 use super::words::QuestionWord;
 
@@ -20,6 +22,8 @@ pub struct IncidentView {
     pub kind: &'static str,
     /// Prompt for the operator, including the possible decisions.
     pub question: String,
+    /// Short instruction for kitchen staff, which the web page shows in their language.
+    pub message: Message,
     /// Possible decisions.
     #[schema(value_type = Vec<DecisionWord>)]
     pub decisions: &'static [&'static str],
@@ -69,12 +73,13 @@ pub struct AnswerView {
 }
 
 impl IncidentView {
-    pub fn of(incident: &Incident, now: Millis) -> Self {
+    pub fn of(incident: &Incident, kitchen: &Kitchen, now: Millis) -> Self {
         let (kind, decisions) = kind(&incident.question);
         let mut view = Self {
             id: incident.id,
             kind,
             question: incident.question.text(),
+            message: word_question(&incident.question, kitchen),
             decisions,
             pizza: None,
             order: None,

@@ -16,6 +16,7 @@ pub mod log;
 pub mod menu;
 pub mod order;
 pub mod pizza;
+pub mod question;
 pub mod quote;
 pub mod recipe;
 pub mod time;

@@ -7,8 +7,10 @@ use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::orders::changes::UNDO_MS;
 use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus};
 
+use crate::http::forecasts::Forecast;
+
 use super::pizza::PizzaView;
-use super::time::{rfc3339, until, wall_of};
+use super::time::{rfc3339, until, wall_ms_of, wall_of};
 use super::word;
 use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
 
@@ -62,7 +64,8 @@ pub struct OrderView {
     /// Milliseconds until the promised time. Negative if the order is late. Present only while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promised_in_ms: Option<i64>,
-    /// Expected completion time (median; RFC 3339, UTC). Present only in `GET /v1/orders/{id}`, while the kitchen can work on the order.
+    /// Expected completion time (median; RFC 3339, UTC). Present while the kitchen can work on the order. In lists and for new
+    /// orders, it can be up to 30 s old, or missing under heavy load.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_at_p50: Option<String>,
     /// 95th percentile of the completion time (RFC 3339, UTC). Present together with `ready_at_p50`.
@@ -94,6 +97,8 @@ pub struct DiscardedView {
     /// Why the pizza was discarded.
     #[schema(value_type = SpoiledWord)]
     pub reason: String,
+    /// True if the pizza was lost because its device was on hold for too long.
+    pub held_too_long: bool,
     /// State of the pizza before it was discarded.
     #[schema(value_type = PizzaStateWord)]
     pub state: String,
@@ -110,11 +115,15 @@ impl OrderView {
         view
     }
 
-    /// Builds the view of an open order with its forecast, which is too expensive for lists.
-    pub fn forecast(order: &Order, kitchen: &Kitchen, now: Millis) -> Self {
-        let wall = |ms: Millis| wall_of(now.max(kitchen.now() + ms), order.placed_at, order.placed_wall);
-        let (ready_at_p50, ready_at_p95) =
-            kitchen.forecast_order(&order.id).map(|quote| (wall(quote.p50_ms), wall(quote.p95_ms))).unzip();
+    /// Builds the view of an open order with its forecast.
+    pub(in crate::http) fn with_forecast(
+        order: &Order,
+        kitchen: &Kitchen,
+        now: Millis,
+        forecast: Option<Forecast>,
+    ) -> Self {
+        let wall = |at: Millis| rfc3339(wall_ms_of(now.max(at), kitchen));
+        let (ready_at_p50, ready_at_p95) = forecast.map(|times| (wall(times.p50_at), wall(times.p95_at))).unzip();
         Self { ready_at_p50, ready_at_p95, ..Self::open(order, kitchen, now) }
     }
 
@@ -176,6 +185,7 @@ impl DiscardedView {
         Self {
             id: discarded.pizza.to_string(),
             reason: word(&discarded.reason),
+            held_too_long: discarded.was_held_too_long(),
             state: word(&discarded.state),
             after_ms: until(discarded.at, order.placed_at),
         }

@@ -1,6 +1,6 @@
 //! Conversions between kitchen time, durations and wall-clock time.
 
-use brigade_kitchen::Millis;
+use brigade_kitchen::{Kitchen, Millis};
 
 pub use brigade_web::rfc3339;
 
@@ -13,6 +13,11 @@ pub fn until(moment: Millis, now: Millis) -> i64 {
 /// `known`.
 pub fn wall_of(moment: Millis, known: Millis, known_wall: u64) -> String {
     rfc3339((known_wall + moment).saturating_sub(known))
+}
+
+/// Converts `moment` from kitchen time to milliseconds since 1970, based on the last log entry.
+pub fn wall_ms_of(moment: Millis, kitchen: &Kitchen) -> u64 {
+    (kitchen.meta().wall + moment).saturating_sub(kitchen.meta().now)
 }
 
 #[cfg(test)]

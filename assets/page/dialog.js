@@ -1,0 +1,97 @@
+// The dialog that confirms an operator's action. It says what will happen, and asks for a name and a reason for the audit log.
+
+import { may } from "./access.js";
+import { h, patch } from "./dom.js";
+import { ask } from "./link.js";
+import { store } from "./store.js";
+import { t } from "./text.js";
+import { capital } from "./words.js";
+
+const dialog = document.getElementById("dialog");
+let asked = null, opened = 0;
+
+/**
+ * Asks for confirmation, then sends the chosen action. `facts` are lines shown above the choices. Choices that the role does not permit are hidden.
+ *
+ * A choice has `label`, `note`, `path`, `method`, `body` and `danger`. With `place`, the dialog also asks for a device's lane, and with `field`
+ * for one more value. With `signed`, name and reason are required; `reason` suggests one. `after` receives the response.
+ */
+export function confirm(title, all, facts = [], close = t("dialog.cancel")) {
+  const choices = all.filter(choice => may(choice.path, choice.method));
+  // Create a new form each time the dialog opens, so that it does not still contain the reason for an earlier action.
+  opened += 1;
+  asked = { title, facts, choices, close: choices.length ? close : t("dialog.close"), chosen: choices.length === 1 ? choices[0] : null, busy: false, fault: "", owners: [] };
+  draw();
+  if (!dialog.open) dialog.showModal();
+  dialog.querySelector("input:not(:disabled)")?.focus();
+}
+
+/** Returns the message for a failed request. All actions can safely be sent again: the second request is rejected or changes nothing. */
+export const describeFailure = error => (error.problem ? capital(error.message) : t("dialog.no_response"));
+
+function draw() {
+  const { title, facts, choices, close, chosen, busy, fault, owners } = asked, label = chosen?.label ?? t("dialog.confirm");
+  patch(dialog, [h("form", { key: opened, onsubmit: carryOut },
+    h("h2", { id: "dialog-title" }, title),
+    facts.map(fact => h("p.soft", {}, fact)),
+    choices.length > 1 ? h("fieldset", {}, h("legend", {}, t("dialog.choose")), choices.map(radio)) : choices.map(c => c.note && h("p", {}, c.note)),
+    /\/(hold|maintenance)$/.test(chosen?.path) && h("p.warn", { key: "lock-out" }, t("hold.no_lock_out")),
+    chosen?.place && h("label.field", { key: "place" }, t("dialog.place"), h("select", { name: "place", required: true }, lanes())),
+    chosen?.field && h("label.field", { key: chosen.field.name }, chosen.field.label, h("input", { name: "field", required: true, ...chosen.field.input })),
+    choices.length > 0 && signature(),
+    owners.length > 0 && askForOverride(owners),
+    fault && h("p.bad", { role: "alert" }, fault),
+    h("div.row", { key: "buttons" },
+      choices.length > 0 && h("button", { type: "submit", disabled: busy, class: chosen?.danger || owners.length ? "danger" : "main" }, owners.length ? t("override.submit") : label),
+      h("button", { type: "button", onclick: () => dialog.close() }, close)))]);
+}
+
+const radio = choice => h("label.choice", { key: choice.path + choice.label },
+  h("input", { type: "radio", name: "choice", required: true, onchange: () => { Object.assign(asked, { chosen: choice, owners: [] }); draw(); } }),
+  h("span", {}, h("b", {}, choice.label), choice.note && ` · ${choice.note}`));
+
+function signature() {
+  const { choices, chosen, owners } = asked, required = Boolean(chosen?.signed || owners.length), hint = required ? "" : t("dialog.optional");
+  // On a shared tablet, a suggested name would let the next person pass as the owner of a hold.
+  const name = choices.some(choice => /\/(hold|resume)$/.test(choice.path)) ? "" : localStorage.getItem("actor");
+  const field = (key, maxlength, value) => h("label.field", { key }, t(`dialog.${key}`), h("input", { name: key, required, maxlength, value, placeholder: hint, autocomplete: "off" }));
+  return [field("actor", 100, name), field("reason", 200, chosen?.reason)];
+}
+
+/** The second step of ending other people's holds: the operator must confirm each owner. */
+const askForOverride = owners => h("fieldset", { key: "override" }, h("legend", {}, t("override.title")),
+  h("p.bad", { role: "alert" }, t("override.warning")),
+  owners.map(owner => h("label.choice", { key: owner }, h("input", { type: "checkbox", name: "override", value: owner, required: true }), h("span", {}, t("override.owner", { owner })))));
+
+const lanes = () => (store.devices ?? []).flatMap(d => d.lanes.map(l => h("option", { value: `${d.id}/${l.lane}` }, d.lanes.length > 1 ? `${d.id}/${l.lane}` : d.id)));
+
+function readBody(form, chosen) {
+  const body = { ...chosen.body, actor: form.get("actor").trim(), reason: form.get("reason").trim() };
+  if (form.has("override")) body.override = form.getAll("override");
+  if (chosen.field) body[chosen.field.name] = chosen.field.read(form.get("field"));
+  if (chosen.place) {
+    const [device, lane] = form.get("place").split("/");
+    body.place = { device, lane: Number(lane) };
+  }
+  return body;
+}
+
+async function carryOut(event) {
+  event.preventDefault();
+  const { chosen } = asked;
+  if (!chosen || asked.busy) return;
+  const body = readBody(new FormData(event.target), chosen);
+  if (body.actor) localStorage.setItem("actor", body.actor);
+  Object.assign(asked, { busy: true, fault: "" });
+  draw();
+  try {
+    const { json } = await ask(chosen.path, { body, method: chosen.method, limitMs: 10_000 });
+    await chosen.after?.(json);
+    dialog.close();
+  } catch (error) {
+    asked.owners = error.problem?.owners ?? [];
+    if (!asked.owners.length) asked.fault = describeFailure(error);
+  }
+  asked.busy = false;
+  draw();
+}

@@ -1,0 +1,26 @@
+// Loads the texts of the user's language from assets/text/. To add a language, add its file there, and its code to LANGUAGES.
+
+const LANGUAGES = { en: "English", de: "Deutsch" };
+const wanted = [localStorage.getItem("language") ?? "", ...navigator.languages];
+const language = wanted.map(tag => tag.slice(0, 2)).find(code => code in LANGUAGES) ?? "en";
+const texts = await (await fetch(new URL(`../text/${language}.json`, import.meta.url))).json();
+
+/** Locale for numbers and dates. */
+export const locale = navigator.languages.find(tag => tag.startsWith(language)) ?? language;
+
+/** Returns a text with its placeholders filled in. If `values.count` is 1, a text with the suffix `.one` takes precedence. */
+export function t(key, values = {}) {
+  const text = (Number(values.count) === 1 && texts[`${key}.one`]) || texts[key] || key;
+  return text.replace(/{(\w+)}/g, (_, name) => values[name]);
+}
+
+/** Translates a value from the API, such as a state. A value from a newer release is shown as it is. */
+export const translate = (group, value) => texts[`${group}.${value}`] ?? String(value).toLowerCase().replaceAll("_", " ");
+
+const codes = Object.keys(LANGUAGES), next = codes[(codes.indexOf(language) + 1) % codes.length];
+
+/** The next language, and the function that switches to it. */
+export const otherLanguage = { name: LANGUAGES[next], choose() { localStorage.setItem("language", next); location.reload(); } };
+
+document.documentElement.lang = language;
+for (const element of document.querySelectorAll("[data-text]")) element.textContent = t(element.dataset.text);

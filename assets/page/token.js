@@ -1,0 +1,58 @@
+// The user's token, and the dialog that asks for it. The token is stored only for this browser tab.
+
+import { h, patch } from "./dom.js";
+import { t } from "./text.js";
+
+// A proxy can serve several kitchens below different paths. Each has its own token.
+const KEY = `brigade-token${location.pathname.slice(0, -1)}`;
+const dialog = document.getElementById("door");
+
+// The demo prints an address that contains the token. Remove it from the address bar and the history.
+if (location.hash.startsWith("#token=")) {
+  sessionStorage.setItem(KEY, location.hash.slice("#token=".length));
+  history.replaceState(null, "", location.pathname + location.search);
+}
+
+/** Returns the headers for a request, with the token if there is one. */
+export function headers(more = {}) {
+  const token = sessionStorage.getItem(KEY);
+  return token ? { ...more, authorization: `Bearer ${token}` } : more;
+}
+
+/** Returns the message for a token that was refused. It is empty if the user has not entered one yet. */
+export const describeRefusal = () => (sessionStorage.getItem(KEY) ? t("token.invalid") : "");
+
+/** Shows the dialog, and waits until the user has entered a token. */
+export function askForToken(hint, fault) {
+  return new Promise(resolve => {
+    const take = event => {
+      event.preventDefault();
+      sessionStorage.setItem(KEY, new FormData(event.target).get("token").trim());
+      resolve();
+    };
+    patch(dialog, [h("form", { onsubmit: take },
+      h("h2", { id: "door-title" }, t("token.title")), h("p.soft", {}, hint),
+      h("label.field", {}, t("token.label"), h("input", { name: "token", type: "password", required: true, autocomplete: "off", pattern: "\\s*[!-~]+\\s*" })),
+      fault && h("p.bad", { role: "alert" }, fault),
+      h("div.row", {}, h("button.main", { type: "submit" }, t("token.sign_in"))))]);
+    if (!dialog.open) dialog.showModal();
+    dialog.querySelector("input").select();
+  });
+}
+
+export const closeTokenDialog = () => dialog.close();
+
+// Escape must not close the dialog, because the page shows nothing without a token.
+dialog.addEventListener("cancel", event => event.preventDefault());
+
+export const signOutButton = () => h("button.quiet", { key: "out", onclick() { sessionStorage.removeItem(KEY); location.reload(); } }, t("token.sign_out"));
+
+/** Sends a request with the token. Throws an Error with the `status` and the `problem` document if the request is refused. */
+export async function request(url, { body, method = "POST", limitMs = 5_000 } = {}) {
+  const options = { signal: AbortSignal.timeout(limitMs), cache: "no-store", headers: headers() };
+  if (body) Object.assign(options, { method, headers: headers({ "content-type": "application/json" }), body: JSON.stringify(body) });
+  const answer = await fetch(url, options);
+  if (answer.ok) return answer;
+  const problem = await answer.json().catch(() => ({}));
+  throw Object.assign(new Error(problem.detail || problem.title || answer.statusText), { problem, status: answer.status });
+}

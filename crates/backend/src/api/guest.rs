@@ -1,0 +1,109 @@
+//! Issues links for guests, and shows a guest the progress of their order. `brigade_web::guest` defines the links.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::header;
+use axum::response::IntoResponse;
+use tokio::sync::Semaphore;
+
+use brigade_net::clock::wall_ms;
+use brigade_protocol as protocol;
+use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Stage, Subject};
+use brigade_web::rfc3339;
+
+use crate::Backend;
+use crate::order::State as Status;
+use crate::store::OrderRow;
+
+use super::extract::{Client, Id, Query};
+use super::orders::{find, unknown};
+use super::problems::{Kind, Problem};
+
+/// Guests have no token and therefore no rate limit. Two requests at a time leave the other database connections for orders.
+static READS: Semaphore = Semaphore::const_new(2);
+
+/// `GET /v1/orders/{id}/guest-link`: returns a link that shows the guest this order's progress.
+///
+/// The link gives no other access. It works for as long as your token is valid.
+#[utoipa::path(
+    get,
+    path = "/v1/orders/{id}/guest-link",
+    operation_id = "issue_guest_link",
+    tag = "orders",
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client."), LinkQuery),
+    responses((status = 200, body = GuestLink)),
+    extensions(("x-problems" = json!([Kind::UnknownOrder]))),
+)]
+pub async fn issue_link(
+    State(backend): State<Backend>,
+    Client(client): Client,
+    Id(id): Id<protocol::Id>,
+    Query(query): Query<LinkQuery>,
+) -> Result<Json<GuestLink>, Problem> {
+    let row = find(&backend, &client, &id).await?;
+    let weak =
+        || Problem::new(Kind::Forbidden, "operator_token is too short to sign links: use at least 32 characters");
+    let signer = backend.find_signer(&client.key()).await?.ok_or_else(weak)?;
+    Ok(Json(signer.issue_link(subject(&row), &query)?))
+}
+
+/// `GET /guest/{id}`: shows the progress of an order to the holder of its guest link.
+///
+/// An invalid key gets the same response as an unknown order. `expected_at` is the estimate with which the kitchen was chosen.
+#[utoipa::path(
+    get,
+    path = "/guest/{id}",
+    operation_id = "show_order_to_guest",
+    tag = "orders",
+    security(()),
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client."), GuestQuery),
+    responses((status = 200, body = GuestView)),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
+)]
+pub async fn show(
+    State(backend): State<Backend>,
+    Id(id): Id<protocol::Id>,
+    Query(query): Query<GuestQuery>,
+) -> Result<impl IntoResponse, Problem> {
+    let _permit = READS.acquire().await.expect("the semaphore is never closed");
+    let signer = backend.find_signer(query.signer_id()).await?.ok_or_else(|| unknown(&id))?;
+    let row = backend.store().order(&id).await?.filter(|row| signer.has_signed(subject(row), &query));
+    let row = row.ok_or_else(|| unknown(&id))?;
+    let expected_at = estimate(&backend, &row).await?.map(rfc3339);
+    Ok(([(header::CACHE_CONTROL, "no-store")], Json(GuestView { expected_at, ..view(&backend, &row) })))
+}
+
+fn subject(row: &OrderRow) -> Subject<'_> {
+    Subject { id: row.id.as_str(), placed_wall: row.placed_wall }
+}
+
+/// Returns the requested time, or the estimate from the latest assignment. A time in the past would mislead the guest, so it is omitted.
+async fn estimate(backend: &Backend, row: &OrderRow) -> Result<Option<u64>, Problem> {
+    let history = backend.store().history(&row.id).await?;
+    let estimate = history.iter().rev().find_map(|line| Some(line.wall + line.why.as_ref()?.numbers.ready_ms));
+    let estimate = estimate.filter(|_| row.standing.state != Status::Waiting);
+    Ok(row.body.ready_wall().or(estimate).filter(|wall| row.standing.state.is_open() && *wall > wall_ms()))
+}
+
+fn view(backend: &Backend, row: &OrderRow) -> GuestView {
+    let directory = backend.directory();
+    let kitchen = directory.rows().find(|kitchen| Some(&kitchen.registration.id) == row.standing.kitchen.as_ref());
+    let name = |item: &protocol::Item| {
+        let offer = kitchen.and_then(|kitchen| kitchen.report.as_ref()?.menu.get(&protocol::Id::from(&item.recipe)));
+        offer.map(|offer| offer.title.clone()).filter(|title| !title.is_empty()).unwrap_or(item.recipe.to_string())
+    };
+    GuestView {
+        kitchen: kitchen.map(|kitchen| kitchen.registration.name.clone()).unwrap_or_default(),
+        display_number: row.body.display_number.clone(),
+        stage: match row.standing.state {
+            Status::Waiting | Status::Assigned | Status::Accepted | Status::Starting => Stage::Accepted,
+            Status::InProgress => Stage::Preparing,
+            Status::Ready => Stage::Ready,
+            Status::Collected => Stage::Collected,
+            Status::Cancelled | Status::Failed => Stage::Cancelled,
+        },
+        pizzas: row.body.items.iter().map(name).collect(),
+        expected_at: None,
+        replicas: Vec::new(),
+    }
+}

@@ -1,0 +1,154 @@
+//! Signed links that show a guest the progress of one order, and nothing else. Kitchens and the main backend use the same format.
+//!
+//! A link is signed with the hash of the token that requested it. All replicas know that hash, so no further secret is needed. A link
+//! stops working when its token expires or is revoked.
+
+use std::fmt::Write as _;
+
+use hmac::{Hmac, Mac};
+use qrcodegen::{QrCode, QrCodeEcc};
+use serde::{Deserialize, Serialize};
+use sha2::Sha256;
+use utoipa::{IntoParams, ToSchema};
+
+use crate::Fault;
+
+/// Maximum length of `base`. A longer link makes the QR code too dense for a phone.
+const BASE_BYTES_MAX: usize = 200;
+
+/// The order that a link refers to.
+#[derive(Clone, Copy, Debug)]
+pub struct Subject<'a> {
+    pub id: &'a str,
+    /// Distinguishes the order from a later one with the same ID.
+    pub placed_wall: u64,
+}
+
+/// The token that signs a link. The token from the configuration has an empty ID.
+#[derive(Clone, Debug, Default)]
+pub struct Signer {
+    pub id: String,
+    pub hash: String,
+}
+
+impl Signer {
+    /// Returns the key for an order: the token's ID, a tilde, and 128 bits of HMAC-SHA256.
+    fn sign(&self, order: Subject<'_>) -> String {
+        let mut mac = Hmac::<Sha256>::new_from_slice(self.hash.as_bytes()).expect("HMAC accepts keys of any length");
+        mac.update(format!("guest link/{}/{}", order.id, order.placed_wall).as_bytes());
+        let signature = mac.finalize().into_bytes()[..16].try_into().expect("SHA-256 has 32 bytes");
+        format!("{}~{:032x}", self.id, u128::from_be_bytes(signature))
+    }
+
+    /// Returns true if this token has signed the key for this order.
+    pub fn has_signed(&self, order: Subject<'_>, query: &GuestQuery) -> bool {
+        brigade_net::secret::is_same(&self.sign(order), &query.key)
+    }
+
+    /// Returns the link for an order. Fails if `base` is too long.
+    pub fn issue_link(&self, order: Subject<'_>, query: &LinkQuery) -> Result<GuestLink, Fault> {
+        let too_long = || Fault::BadQuery(format!("base is too long: use at most {BASE_BYTES_MAX} bytes"));
+        let base = Some(query.base.trim_end_matches('/')).filter(|base| base.len() <= BASE_BYTES_MAX);
+        let key = self.sign(order);
+        // Browsers do not send the fragment to other sites.
+        let url = format!("{}/guest.html#{}/{key}", base.ok_or_else(too_long)?, order.id);
+        let code = QrCode::encode_text(&url, QrCodeEcc::Low).map_err(|_| too_long())?;
+        Ok(GuestLink { qr_size: code.size(), qr_path: draw_path(&code), url, key })
+    }
+}
+
+fn draw_path(code: &QrCode) -> String {
+    let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
+    modules.filter(|(x, y)| code.get_module(*x, *y)).fold(String::new(), |mut path, (x, y)| {
+        // Writing to a String can't fail.
+        let _ = write!(path, "M{x} {y}h1v1h-1z");
+        path
+    })
+}
+
+/// Query parameters of a request for a link.
+#[derive(Clone, Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct LinkQuery {
+    /// Address at which guests reach this API, such as `https://pizza.example`. Without it, `url` is only a path.
+    #[serde(default)]
+    #[param(max_length = 200)]
+    base: String,
+}
+
+/// Query parameters of a guest's request.
+#[derive(Clone, Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct GuestQuery {
+    /// Key from the guest's link.
+    key: String,
+}
+
+impl GuestQuery {
+    /// Returns the ID of the token that claims to have signed the key.
+    pub fn signer_id(&self) -> &str {
+        let id = self.key.rsplit_once('~').map(|(id, _)| id);
+        // PostgreSQL rejects text with a NUL character.
+        id.filter(|id| !id.contains(char::is_control)).unwrap_or_default()
+    }
+}
+
+/// A link to the guest's page for one order.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct GuestLink {
+    /// Address of the page.
+    pub url: String,
+    /// Key for `GET /guest/{id}`, if you show the progress in your own page.
+    pub key: String,
+    /// Width and height of the QR code for `url`, in modules, without the quiet zone.
+    pub qr_size: i32,
+    /// Dark modules of the QR code, as an SVG path.
+    pub qr_path: String,
+}
+
+/// The part of an order that its guest may see.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct GuestView {
+    /// Display name of the kitchen. Empty if no kitchen has the order.
+    pub kitchen: String,
+    /// Number that staff call out. May be empty.
+    pub display_number: String,
+    pub stage: Stage,
+    /// Display name of each pizza.
+    pub pizzas: Vec<String>,
+    /// Expected completion time (RFC 3339, UTC). Null if it is unknown, or if the order is closed.
+    pub expected_at: Option<String>,
+    /// Addresses (`host:port`) to ask if this one fails. Empty behind a proxy.
+    pub replicas: Vec<String>,
+}
+
+/// Progress of an order. The main backend does not distinguish `baking` and `packing` from `preparing`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Stage {
+    Accepted,
+    Preparing,
+    Baking,
+    Packing,
+    Ready,
+    Collected,
+    Cancelled,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn key_is_valid_only_for_its_order_and_token() {
+        let signer = Signer { id: "till".to_owned(), hash: "a".repeat(64) };
+        let order = Subject { id: "o1", placed_wall: 7 };
+        let query = GuestQuery { key: signer.issue_link(order, &LinkQuery::default()).unwrap().key };
+        assert!(signer.has_signed(order, &query) && query.signer_id() == "till");
+        assert!(!signer.has_signed(Subject { id: "o2", ..order }, &query));
+        assert!(!signer.has_signed(Subject { placed_wall: 8, ..order }, &query));
+        assert!(!Signer { hash: "b".repeat(64), ..signer }.has_signed(order, &query));
+    }
+}

@@ -1,0 +1,68 @@
+//! Sentences for people. Their texts are in `assets/text/`, one file per language, which the web pages also use.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+static ENGLISH: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("../../../assets/text/en.json")).expect("a test checks that the file is valid")
+});
+
+/// A sentence in no particular language. `/text/en.json` and `/text/de.json` contain its text.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct Message {
+    /// Key of the text. Keys can change between releases.
+    pub key: String,
+    /// Values for the text's placeholders, such as `{device}`.
+    pub values: BTreeMap<String, String>,
+}
+
+impl Message {
+    pub fn new(key: &str) -> Self {
+        Self { key: key.to_owned(), values: BTreeMap::new() }
+    }
+
+    /// Adds the value of a placeholder.
+    pub fn with(mut self, name: &str, value: impl ToString) -> Self {
+        self.values.insert(name.to_owned(), value.to_string());
+        self
+    }
+
+    /// Returns the English text. If the value `count` is 1, a text with the suffix `.one` takes precedence.
+    pub fn to_english(&self) -> String {
+        let is_one = self.values.get("count").is_some_and(|count| count == "1");
+        let singular = ENGLISH.get(&format!("{}.one", self.key)).filter(|_| is_one);
+        let mut parts = singular.or(ENGLISH.get(&self.key)).unwrap_or(&self.key).split('{');
+        let start = parts.next().unwrap_or_default().to_owned();
+        parts
+            .filter_map(|part| part.split_once('}'))
+            .fold(start, |text, (name, rest)| text + self.values.get(name).map_or(name, String::as_str) + rest)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn placeholder_inside_value_is_not_replaced() {
+        let message = Message::new("headline.held_for").with("owners", "{reason}").with("reason", "noise");
+        assert_eq!(message.to_english(), "Stopped by {reason}: noise.");
+    }
+
+    #[test]
+    fn german_has_every_text_with_same_placeholders() {
+        let german: BTreeMap<String, String> =
+            serde_json::from_str(include_str!("../../../assets/text/de.json")).unwrap();
+        let list_placeholders = |(key, text): (&String, &String)| {
+            let mut names: Vec<_> = text.split('{').skip(1).filter_map(|part| part.split('}').next()).collect();
+            names.sort_unstable();
+            format!("{key}: {names:?}")
+        };
+        let (english, german) = (ENGLISH.iter().map(list_placeholders), german.iter().map(list_placeholders));
+        assert_eq!(english.len(), german.len());
+        english.zip(german).for_each(|(english, german)| assert_eq!(english, german));
+    }
+}
