@@ -12,7 +12,7 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
-.PHONY: help help-all demo test verify fix build docs release deps \
+.PHONY: help help-all demo test verify fix build docs release deps test-build \
 	long simulate chaos fleet later power conform adapter-test api-test page monitoring mutants \
 	bench bench-schedule bench-system bench-archive \
 	release-build image deb compose-test kubernetes-test package-test \
@@ -80,13 +80,14 @@ conform: deps ## Test the conformance kit with 87 devices that each break one ru
 adapter-test: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
 	ADAPTER_SEED=$(SEED) $(TEST) --test robot -- --ignored --nocapture --test-threads 1
 
-api-test: build ## Send generated requests to the kitchen's and the backend's API: SECONDS=120 SEED=7
+api-test: test-build ## Send generated requests to the kitchen's and the backend's API: SECONDS=120 SEED=7
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) scripts/api-test
 
-page: build ## Test the web pages in Chromium, and save screenshots in target/page
+page: test-build ## Test the web pages in Chromium, and save screenshots in target/page
 	@scripts/install-deps page
-	/usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
-	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page
+	npm install --silent --no-audit --ignore-scripts --prefix $(TARGET)/axe axe-core@4.14.1
+	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
+	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page $(TARGET)/axe/node_modules/axe-core/axe.min.js
 
 monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 	scripts/with-promtool $(TEST) --test monitoring
@@ -95,13 +96,13 @@ mutants: deps ## Apply each deliberate defect and run the test that must catch i
 	scripts/mutants $(DEFECTS)
 
 ## Examples
-examples: build ## Test the Python package, and the shell, Universal Robots, Modbus and camera examples
+examples: test-build ## Test the Python package, and the shell, Universal Robots, Modbus and camera examples
 	scripts/test-examples $(TARGET)/debug/brigade light
 
-example-opcua: build ## Test the OPC UA example
+example-opcua: test-build ## Test the OPC UA example
 	scripts/test-examples $(TARGET)/debug/brigade opcua
 
-example-ros: build ## Test the ROS 2 example
+example-ros: test-build ## Test the ROS 2 example
 	scripts/test-examples $(TARGET)/debug/brigade ros2
 
 film: build ## Record a demo, and draw the README's animated picture from it
@@ -140,6 +141,11 @@ kubernetes-test: build ## Validate the Kubernetes manifests, and run their pods 
 
 package-test: deb ## Install, run and remove the Debian package in a separate Debian system; needs root
 	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
+
+# Builds the program together with the smallest suite. After `make test`, `cargo build` would compile most crates again, because the tests
+# turn on additional features.
+test-build: deps
+	$(TEST) --no-run --test layers
 
 deps:
 	@scripts/install-deps

@@ -4,11 +4,12 @@
 //
 // The page makes no decisions; it only shows the server's latest response. An answer is valid only for the attempt that was on the screen.
 
+import { t as text, translate } from "./page/text.js";
+
 const at = id => document.getElementById(id);
 const KEY = `brigade-tablet-token${location.pathname.slice(0, -1)}`, STALE_MS = 5_000, DRAW_MS = 200;
 
-const WHAT = { prep: "Prepare pizza", load: "Put into oven", unload: "Take out of oven", finish: "Slice and pack", shelve: "Put on shelf", discard: "Throw away", inspect: "Check pizza" };
-const LIGHTS = { kitchen: ["good", "Connected"], broker: ["warn", "Kitchen is not responding"], nobody: ["bad", "No connection"] };
+const LIGHTS = { kitchen: "good", broker: "warn", nobody: "bad", offline: "bad" };
 
 let desk = null, readAt = 0, change = null, choosing = null, fault = "", sending = false;
 
@@ -25,7 +26,7 @@ async function ask(path, body) {
 
 /** Waits until the person has entered the token. Several requests can wait for the same dialog. */
 function askForToken() {
-  at("refused").textContent = localStorage.getItem(KEY) ? "This token is not valid." : "";
+  at("refused").textContent = localStorage.getItem(KEY) ? text("token.invalid") : "";
   if (!at("door").open) at("door").showModal();
   return new Promise(resolve => at("door").addEventListener("close", resolve, { once: true }));
 }
@@ -63,7 +64,7 @@ async function send(path, body) {
     fault = "";
     applyResponse(await ask(path, body));
   } catch (error) {
-    fault = error.isProblem ? error.message : "Not sent. Press the button again.";
+    fault = error.isProblem ? error.message : text("desk.not_sent");
   }
   sending = false;
   draw();
@@ -75,57 +76,57 @@ const works = yes => { choosing = null; send("/desk/presence", { works: yes }); 
 /** Returns the buttons to show, each as [key, text, class, action]. */
 function buttons() {
   const t = desk.task;
-  if (!t) return desk.works ? [] : [["s", "Ready for work", "good large", () => works(true)]];
-  if (t.stops) return [["d", "I have stopped", "danger large", () => answerTask("stopped")]];
-  if (t.state === "WAITING") return desk.works ? [["s", "Start", "good large", () => answerTask("start")]] : [["s", "Ready for work", "good large", () => works(true)]];
-  if (choosing) return [...t.reasons.map((r, n) => [String(n + 1), r.text, "danger", () => answerTask("failed", { code: r.code })]), ["b", "Back", "", () => { choosing = null; draw(); }]];
-  const failed = ["f", "Failed …", "danger", () => { choosing = true; draw(); }];
-  if (t.act === "inspect") return [["1", "Good", "good", () => answerTask("done", { verdict: "PASS" })], ["2", "Bad", "danger", () => answerTask("done", { verdict: "FAIL" })], ["3", "I can't tell", "", () => answerTask("done", { verdict: "UNSURE" })], failed];
-  return [["d", "Done", "good large", () => answerTask("done")], failed];
+  if (!t) return desk.works ? [] : [["s", text("desk.ready"), "good large", () => works(true)]];
+  if (t.stops) return [["d", text("desk.stopped"), "danger large", () => answerTask("stopped")]];
+  if (t.state === "WAITING") return desk.works ? [["s", text("desk.start"), "good large", () => answerTask("start")]] : [["s", text("desk.ready"), "good large", () => works(true)]];
+  if (choosing) return [...t.reasons.map((r, n) => [String(n + 1), translate("desk.reason", r.code), "danger", () => answerTask("failed", { code: r.code })]), ["b", text("desk.back"), "", () => { choosing = null; draw(); }]];
+  const failed = ["f", text("desk.failed"), "danger", () => { choosing = true; draw(); }];
+  if (t.act === "inspect") return [["1", text("decision.good"), "good", () => answerTask("done", { verdict: "PASS" })], ["2", text("decision.bad"), "danger", () => answerTask("done", { verdict: "FAIL" })], ["3", text("desk.unsure"), "", () => answerTask("done", { verdict: "UNSURE" })], failed];
+  return [["d", text("desk.done"), "good large", () => answerTask("done")], failed];
 }
 
 /** Returns the headline, the state that sets its colour, and a note. */
 function headline() {
   const t = desk.task;
-  if (t?.stops) return ["STOP", "stop", `This task (${t.act}) was cancelled. Stop what you are doing, then press the button.`];
-  if (desk.held) return ["HOLD", "held", "Stop and wait. The kitchen is on hold."];
-  if (t && t.state === "WAITING" && !desk.works) return ["Paused", "away", "Press the button to get tasks again."];
-  if (t) return [WHAT[t.act] ?? t.act, t.state === "WAITING" ? "waiting" : "running", choosing ? "What went wrong?" : ""];
-  if (desk.unanswered) return ["Paused", "away", "Three tasks were not started. Press the button when you are back."];
-  if (!desk.works) return ["Paused", "away", "Press the button to get tasks."];
-  return ["No task", "idle", "Wait here: your next task will appear."];
+  if (t?.stops) return [text("desk.stop"), "stop", text("desk.stop.note")];
+  if (desk.held) return [text("desk.hold"), "held", text("desk.hold.note")];
+  if (t && t.state === "WAITING" && !desk.works) return [text("desk.paused"), "away", text("desk.paused.note")];
+  if (t) return [translate("desk.task", t.act), t.state === "WAITING" ? "waiting" : "running", choosing ? text("desk.why") : ""];
+  if (desk.unanswered) return [text("desk.paused"), "away", text("desk.unanswered")];
+  if (!desk.works) return [text("desk.paused"), "away", text("desk.paused.note")];
+  return [text("desk.idle"), "idle", text("desk.idle.note")];
 }
 
 function draw() {
   if (!desk) return;
   const t = desk.task, [what, state, note] = headline();
   document.body.dataset.state = state;
-  at("who").textContent = `${desk.device} · ${desk.station.replace("-", " ")}`;
+  at("who").textContent = `${desk.device} · ${translate("desk.station", desk.station)}`;
   set("what", what); set("note", note);
-  set("pizza", t ? [t.recipe, `pizza ${t.pizza}`].filter(Boolean).join(" · ") : "");
-  set("extras", t?.extras ?? ""); set("wishes", t?.notes.length ? `Guest: ${t.notes.map(text => `“${text}”`).join(" ")}` : "");
+  set("pizza", t ? t.recipe || t.pizza : "");
+  set("extras", t?.extras ?? ""); set("wishes", t?.notes.length ? text("desk.guest", { notes: t.notes.map(note => `“${note}”`).join(" ") }) : "");
   set("from", t?.from ?? ""); set("to", t?.to ?? "");
   at("way").classList.toggle("none", !t || !(t.from || t.to));
   set("last", desk.last ?? "");
-  const [tone, text] = isStale() ? ["bad", "Tablet is offline"] : LIGHTS[desk.light];
-  at("light").className = `pill ${tone}`; set("light", text);
+  const light = isStale() ? "offline" : desk.light;
+  at("light").className = `pill ${LIGHTS[light]}`; set("light", translate("desk.light", light));
   at("fault").hidden = !fault; set("fault", fault);
-  at("presence").hidden = !desk.works; set("presence", "Pause work");
+  at("presence").hidden = !desk.works; set("presence", text("desk.pause"));
   document.title = t ? `${what}: ${t.pizza}` : `${desk.device}: ${what}`;
   drawHands(); drawButtons(buttons()); tick();
 }
 
-function set(id, text) { if (at(id).textContent !== text) at(id).textContent = text; }
+function set(id, value) { if (at(id).textContent !== value) at(id).textContent = value; }
 
 /** Shows which pizza the person is holding, according to the kitchen. Between tasks, the person can correct this. */
 function drawHands() {
-  const is = at("hands"), text = desk.hands ? `You are holding pizza ${desk.hands}` : "";
-  if (is.dataset.text === text + Boolean(desk.task)) return;
-  is.dataset.text = text + Boolean(desk.task);
-  is.replaceChildren(text);
+  const is = at("hands"), held = desk.hands ? text("desk.holding", { pizza: desk.hands }) : "";
+  if (is.dataset.text === held + Boolean(desk.task)) return;
+  is.dataset.text = held + Boolean(desk.task);
+  is.replaceChildren(held);
   if (!desk.hands || desk.task) return;
-  const button = Object.assign(document.createElement("button"), { type: "button", textContent: "My hands are empty" });
-  button.onclick = () => { if (button.dataset.sure) send("/desk/hands", {}); button.dataset.sure = "yes"; button.textContent = "Are they really empty?"; };
+  const button = Object.assign(document.createElement("button"), { type: "button", textContent: text("desk.hands") });
+  button.onclick = () => { if (button.dataset.sure) send("/desk/hands", {}); button.dataset.sure = "yes"; button.textContent = text("desk.hands.sure"); };
   is.append(button);
 }
 
@@ -136,9 +137,9 @@ function drawButtons(wanted) {
   for (const button of place.children) button.disabled = sending || isStale();
   if (place.dataset.now === now) return;
   place.dataset.now = now;
-  place.replaceChildren(...wanted.map(([key, text, kind], n) => {
-    const button = Object.assign(document.createElement("button"), { type: "button", className: kind, textContent: text, disabled: isStale() });
-    button.append(Object.assign(document.createElement("small"), { textContent: `key ${key.toUpperCase()}` }));
+  place.replaceChildren(...wanted.map(([key, label, kind], n) => {
+    const button = Object.assign(document.createElement("button"), { type: "button", className: kind, textContent: label, disabled: isStale() });
+    button.append(Object.assign(document.createElement("small"), { textContent: text("desk.key", { key: key.toUpperCase() }) }));
     button.onclick = () => place.wanted[n]?.[3]();
     return button;
   }));
@@ -155,7 +156,7 @@ function tick() {
   const left = t?.ends_in_ms == null ? null : Math.max(0, t.ends_in_ms - (performance.now() - readAt));
   if (left === null || !["waiting", "running"].includes(document.body.dataset.state)) return set("clock", "");
   const s = Math.ceil(left / 1_000), late = left < 5_000;
-  set("clock", t.state === "WAITING" ? `${s} s to start` : `${s} s left`);
+  set("clock", text(t.state === "WAITING" ? "desk.start_within" : "desk.left", { count: s }));
   at("clock").classList.toggle("late", late); at("left").classList.toggle("late", late);
   const key = `${t.task}#${t.att}${t.state}`;
   if (tick.key !== key) [tick.key, tick.whole] = [key, Math.max(1, left)];
@@ -170,7 +171,6 @@ addEventListener("keydown", event => {
   if (button && !button.disabled) { event.preventDefault(); button.click(); }
 });
 at("presence").onclick = () => works(false);
-document.querySelector(".keys").textContent = "Keys: S start, D done, F failed, B back, P pause";
 
 let wasStale = false;
 setInterval(() => { if (desk && wasStale !== isStale()) { wasStale = isStale(); draw(); } tick(); }, DRAW_MS);

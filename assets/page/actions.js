@@ -1,151 +1,106 @@
-// The operator's actions, and the dialog that confirms them. The dialog says what will happen, and asks for the operator's name and a reason.
+// The operator's actions. Stopping the kitchen and handing out an order act at once. All others are confirmed in a dialog.
 
-import { may } from "./access.js";
-import { ask } from "./link.js";
-import { h, patch } from "./dom.js";
-import { store } from "./store.js";
-import { capital, heldBy, listWishes, nameOrder, plain } from "./words.js";
+import { confirm, describeFailure } from "./dialog.js";
+import { ask, askAny } from "./link.js";
+import { left, nameDish, store } from "./store.js";
+import { t, translate } from "./text.js";
+import { capital, clock, formatTime, nameOrder } from "./words.js";
 
-const dialog = document.getElementById("dialog");
-const NO_LOCK_OUT = "Hold and maintenance are not lock-out/tag-out: isolate and lock a machine before you reach into it. The emergency stop is hard-wired and independent of this page.";
-let asked = null;
-let opened = 0;
+/** Returns a choice for the dialog. Its texts are `action.NAME` and `action.NAME.note`. */
+export const choice = (name, path, more = {}) => ({ label: t(`action.${name}`), note: t(`action.${name}.note`), path, ...more });
 
-/**
- * Asks for confirmation, then sends the chosen action. `all` lists the choices: [{ label, note, path, method, body, place, field, danger }]. For a choice with
- * `place`, the dialog also asks for a device's lane, and with `field` for one more value.
- * `facts` are lines shown above the choices. Choices that the role does not permit are hidden.
- */
-export function confirm(title, all, facts = []) {
-  const choices = all.filter(choice => may(choice.path, choice.method));
-  // Create a new form each time the dialog opens, so that it does not still contain the reason for an earlier action.
-  opened += 1;
-  asked = { title, facts, choices, chosen: choices.length === 1 ? choices[0] : null, busy: false, fault: "", owners: [] };
-  draw();
-  dialog.showModal();
-  dialog.querySelector("input:not(:disabled)")?.focus();
+const post = (path, body = {}) => ask(path, { body, limitMs: 10_000 });
+
+export const describeHold = hold => t("hold.by", { owner: hold.owner, time: formatTime(hold.since) }) + (hold.reason && `: ${hold.reason}`);
+
+const describeZoneHolds = () => (store.kitchen.holds ?? []).map(hold => `${hold.zone || t("hold.kitchen")} · ${describeHold(hold)}`);
+
+/** Returns the time for which a device can stay on hold before its pizza is lost, in ms. Returns null if it has no task. */
+export function findHoldLimit(d) {
+  const limits = d.lanes.map(l => l.times_out_in_ms).filter(ms => ms !== undefined);
+  return d.kind.startsWith("robot") && limits.length ? left(Math.min(...limits), "devices") : null;
 }
 
-function draw() {
-  const { title, facts, choices, chosen, busy, fault, owners } = asked;
-  const choose = choice => h("label.choice", { key: choice.path + choice.label },
-    h("input", { type: "radio", name: "choice", required: true, onchange: () => { Object.assign(asked, { chosen: choice, owners: [] }); draw(); } }),
-    h("span", {}, h("b", {}, choice.label), choice.note && ` · ${choice.note}`));
-  patch(dialog, [h("form", { key: opened, onsubmit: carryOut },
-    h("h2", { id: "dialog-title" }, title),
-    facts.map(fact => h("p.soft", {}, fact)),
-    choices.length > 1 ? h("fieldset", {}, h("legend", {}, "Choose an action"), choices.map(choose)) : choices.map(c => c.note && h("p", {}, capital(c.note), ".")),
-    /\/(hold|maintenance)$/.test(chosen?.path) && h("p.warn", { key: "lock-out" }, NO_LOCK_OUT),
-    chosen?.place && h("label.field", { key: "place" }, "Where is the pizza?", h("select", { name: "place", required: true }, lanes())),
-    chosen?.field && h("label.field", { key: chosen.field.name }, chosen.field.label, h("input", { name: "field", required: true, ...chosen.field.input })),
-    choices.length > 0 && h("label.field", { key: "actor" }, "Your name", h("input", { name: "actor", required: true, maxlength: 100, autocomplete: "off", value: suggestName(choices) })),
-    choices.length > 0 && h("label.field", { key: "reason" }, "Reason", h("input", { name: "reason", required: true, maxlength: 200, autocomplete: "off" })),
-    owners.length > 0 && askForOverride(owners),
-    fault && h("p.bad", { role: "alert" }, fault),
-    h("div.row", { key: "buttons" }, choices.length > 0 && h("button", { type: "submit", disabled: busy, class: chosen?.danger || owners.length ? "danger" : "main" }, owners.length ? `Override and ${chosen.label.toLowerCase()}` : chosen?.label ?? "Confirm"),
-      h("button", { type: "button", onclick: () => dialog.close() }, "Back")))]);
-}
-
-/** Returns the last name used here, except for resuming: on a shared tablet, the next person would pass as the owner of the hold. */
-const suggestName = choices => (choices.some(choice => choice.path.endsWith("/resume")) ? "" : localStorage.getItem("actor") ?? "");
-
-/** The second step of ending other people's holds: the operator must confirm each owner. */
-const askForOverride = owners => h("fieldset", { key: "override" }, h("legend", {}, "Override"),
-  h("p.bad", { role: "alert" }, "Another person stopped this, and may be working at a machine. Ask them to resume it. An override is recorded with your name and reason."),
-  owners.map(owner => h("label.choice", { key: owner }, h("input", { type: "checkbox", name: "override", value: owner, required: true }),
-    h("span", {}, "End the hold of ", h("b", {}, owner), ". I have checked that nobody is in danger."))));
-
-const describeZoneHolds = () => (store.kitchen.holds ?? []).map(hold => `${hold.zone || "The kitchen"} is ${heldBy(hold)}`);
-
-const lanes = () => (store.devices ?? []).flatMap(d => d.lanes.map(l => h("option", { value: `${d.id}/${l.lane}` }, `${d.id}, lane ${l.lane}`)));
-
-async function carryOut(event) {
-  event.preventDefault();
-  const form = new FormData(event.target), { chosen } = asked;
-  if (!chosen || asked.busy) return;
-  const body = { ...chosen.body, actor: form.get("actor").trim(), reason: form.get("reason").trim() };
-  localStorage.setItem("actor", body.actor);
-  if (form.has("override")) body.override = form.getAll("override");
-  if (chosen.field) body[chosen.field.name] = chosen.field.read(form.get("field"));
-  if (chosen.place) {
-    const at = form.get("place").lastIndexOf("/");
-    body.place = { device: form.get("place").slice(0, at), lane: Number(form.get("place").slice(at + 1)) };
-  }
-  Object.assign(asked, { busy: true, fault: "" });
-  draw();
+/** Stops the kitchen, and only then asks who did it and why. */
+export async function holdAll() {
+  const wasRunning = !store.kitchen.held_zones.includes("");
   try {
-    await ask(chosen.path, { body, method: chosen.method, limitMs: 10_000 });
-    dialog.close();
+    await askAny("/v1/kitchen/hold", { body: {}, limitMs: 1_500 });
   } catch (error) {
-    asked.owners = error.problem?.owners ?? [];
-    // All these actions can safely be sent again: the second request is rejected or changes nothing.
-    if (!asked.owners.length) asked.fault = error.problem ? capital(error.message) : "No response. Check whether the action took effect. If not, try again.";
+    return confirm(t("hold.failed"), [], [t("hold.failed.note"), describeFailure(error)]);
   }
-  asked.busy = false;
-  draw();
+  // The named hold replaces the anonymous one, unless that belongs to someone else. Without the count, a blank name would resume the kitchen.
+  const after = kitchen => wasRunning && kitchen.holds.filter(hold => hold.zone === "").length > 1 && post("/v1/kitchen/resume").catch(() => {});
+  confirm(t("hold.done", { time: formatTime(Date.now()) }), [choice("sign_hold", "/v1/kitchen/hold", { signed: true, after })], [], t("hold.later"));
+}
+
+export function aboutKitchen(action) {
+  const only = choice(`kitchen_${action}`, `/v1/kitchen/${action}`);
+  confirm(only.label, [only], describeZoneHolds());
+}
+
+export function aboutZones(zones) {
+  const offer = (action, zone) => ({ label: t(`zone.${action}`, { zone }), path: `/v1/kitchen/${action}`, body: { zone }, danger: action === "hold" });
+  confirm(t("zone.title"), zones.flatMap(zone => [store.kitchen.held_zones.includes(zone) && offer("resume", zone), offer("hold", zone)]).filter(Boolean), describeZoneHolds());
 }
 
 /** Offers the actions that are possible in the device's state. The kitchen checks this again. */
 export function aboutDevice(d) {
-  const id = encodeURIComponent(d.id), stands = (...standings) => standings.includes(d.standing);
-  const all = [
-    [stands("PENDING", "RETIRED"), "Adopt", "add it to this kitchen, so that it gets work", `/v1/devices/${id}/adopt`],
-    [d.quarantine, "Release", "end its quarantine, after a self-test and one trial task", `/v1/devices/${id}/release`],
-    [d.held || stands("DRAINING", "MAINTENANCE"), "Resume", "let it continue, unless another person holds it", `/v1/devices/${id}/resume`],
-    [!stands("RETIRED"), "Hold", "stop it where it is, until you resume it", `/v1/devices/${id}/hold`],
-    [stands("ADOPTED"), "Drain", "let it finish its current work, and give it no new tasks", `/v1/devices/${id}/drain`],
-    [stands("ADOPTED", "DRAINING", "MAINTENANCE"), "Maintenance", "take it out of service for a technician", `/v1/devices/${id}/maintenance`],
-    [!stands("RETIRED"), "Retire", "remove it from this kitchen", `/v1/devices/${id}/retire`, true],
-  ];
-  const facts = [`${capital(plain(d.state))} · ${d.model}, firmware ${d.firmware} · ${d.successes_total} tasks done, ${d.failures_total} failed`];
-  if (store.why.get(d.id) && d.state !== "BUSY") facts.push(capital(store.why.get(d.id).text));
-  facts.push(...(d.holds ?? []).map(hold => capital(heldBy(hold))));
-  if (d.errors.length) facts.push(`Errors: ${d.errors.join(", ")}`);
-  confirm(`Device ${d.id}`, all.filter(([fits]) => fits).map(([, label, note, path, danger]) => ({ label, note, path, danger })), facts);
+  const stands = (...standings) => standings.includes(d.standing), limit = findHoldLimit(d), why = store.why.get(d.id);
+  const fits = { adopt: stands("PENDING", "RETIRED"), release: d.quarantine, resume: d.held || stands("DRAINING", "MAINTENANCE"), hold: !stands("RETIRED"),
+    drain: stands("ADOPTED"), maintenance: stands("ADOPTED", "DRAINING", "MAINTENANCE"), retire: !stands("RETIRED") };
+  const choices = Object.keys(fits).filter(action => fits[action]).map(action => choice(action, `/v1/devices/${d.id}/${action}`, { danger: action === "retire" }));
+  const facts = [t("device.facts", { ...d, state: capital(translate("state", d.state)) }), why && capital(why), limit !== null && t("hold.limit", { time: clock(limit) }),
+    ...d.holds.map(describeHold), d.errors.length > 0 && t("device.errors", { errors: d.errors.join(", ") })];
+  confirm(d.id, choices, facts.filter(Boolean));
 }
 
-export function aboutKitchen(what) {
-  const one = {
-    hold: { label: "Hold the kitchen", note: "every device stops where it is. Pizzas in the ovens keep baking, and burn if they are not taken out in time", path: "/v1/kitchen/hold", danger: true },
-    resume: { label: "Resume the kitchen", note: "every device continues, unless another hold covers it", path: "/v1/kitchen/resume" },
-    drain: { label: "Stop new orders", note: "orders that were already accepted are finished", path: "/v1/kitchen/drain" },
-    undrain: { label: "Accept new orders", note: "customers can order again", path: "/v1/kitchen/undrain" },
-  }[what];
-  confirm(one.label, [one], describeZoneHolds());
+/** Returns a pizza's size, options and note. */
+export const describeWishes = p => [p.extras, p.note && `“${p.note}”`].filter(Boolean).join(" · ");
+
+/** Returns a line for each pizza, and one for the order's note. A guest's text always comes last. */
+export function listWishes(o) {
+  const describe = p => [nameDish(p.recipe), p.allergens?.length && t("menu.contains", { allergens: p.allergens.join(", ") }), describeWishes(p)];
+  return [...o.pizzas.map(p => describe(p).filter(Boolean).join(" · ")), o.note && `“${o.note}”`].filter(Boolean);
 }
 
-export function aboutZones(zones) {
-  const held = zone => store.kitchen.held_zones.includes(zone);
-  confirm("Hold or resume a zone", zones.flatMap(zone => [
-    held(zone) && { label: `Resume ${zone}`, note: "its devices continue", path: "/v1/kitchen/resume", body: { zone } },
-    { label: `Hold ${zone}`, note: "its devices stop where they are", path: "/v1/kitchen/hold", body: { zone }, danger: true }]).filter(Boolean), describeZoneHolds());
+const titleOrder = o => t("orders.one", { order: nameOrder(o) });
+
+export const cancelOrder = o => confirm(titleOrder(o), [choice("cancel_order", `/v1/orders/${o.id}/cancellation`, { danger: true })], listWishes(o), t("dialog.close"));
+
+let tappedAt = -Infinity;
+
+/** Hands out an order, or undoes that. The next button moves under the finger, so a double tap counts once. */
+function tap(o, path) {
+  if (performance.now() - tappedAt < 500) return;
+  tappedAt = performance.now();
+  post(path).catch(error => confirm(titleOrder(o), [], [describeFailure(error)]));
 }
 
-const listRecipes = o => o.items.map(item => item.recipe ?? item).join(", ");
-
-export const cancelOrder = o => confirm(`Cancel order ${nameOrder(o)}`, [{ label: "Cancel the order", note: `${listRecipes(o)}. Pizzas that were already started are thrown away`, path: `/v1/orders/${encodeURIComponent(o.id)}/cancellation`, danger: true }]);
-
-export const handOut = o => confirm(`Hand out order ${nameOrder(o)}`, [{ label: "Mark as handed out", note: listRecipes(o), path: `/v1/orders/${encodeURIComponent(o.id)}/collection` }], listWishes(o));
-
-export const undoHandOut = o => confirm(`Order ${nameOrder(o)}`, [{ label: "Undo the hand-out", note: "the order is ready again", path: `/v1/orders/${encodeURIComponent(o.id)}/collection/undo` }]);
+export const handOut = o => tap(o, `/v1/orders/${o.id}/collection`);
+export const undoHandOut = o => tap(o, `/v1/orders/${o.id}/collection/undo`);
 
 /** Returns one choice for each available recipe. It sets the order's items to `kept` plus that recipe. */
-const offerRecipes = (o, kept, verb) => (store.menu?.items ?? []).filter(offer => o.scheduled || !offer.sold_out).map(({ recipe }) =>
-  ({ label: `${verb} ${recipe}`, method: "PUT", path: `/v1/orders/${encodeURIComponent(o.id)}/items`, body: { items: [...kept, recipe], previous_items: o.items } }));
+const offerRecipes = (o, kept, key) => (store.menu?.items ?? []).filter(offer => o.scheduled || !offer.sold_out).map(({ recipe }) =>
+  ({ label: t(key, { dish: nameDish(recipe) }), method: "PUT", path: `/v1/orders/${o.id}/items`, body: { items: [...kept, recipe], previous_items: o.items } }));
 
-export const addPizza = o => confirm(`Add a pizza to order ${nameOrder(o)}`, offerRecipes(o, o.items, "Add"));
+export const addPizza = o => confirm(titleOrder(o), offerRecipes(o, o.items, "orders.add_dish"));
 
-export const changePizza = (p, o) => confirm(`${capital(p.recipe)} of order ${nameOrder(o)}`, [
-  { label: "Cancel this pizza", note: o.items.length > 1 ? "the rest of the order is still made" : "this cancels the order", path: `/v1/pizzas/${p.id}/cancellation`, danger: true },
-  ...(p.state === "QUEUED" ? offerRecipes(o, o.items.filter((_, n) => o.pizzas[n] !== p), "Replace with a plain") : [])], listWishes(o));
+const titlePizza = (p, o) => `${nameDish(p.recipe)} · ${titleOrder(o)}`;
+
+export const changePizza = (p, o) => confirm(titlePizza(p, o), [
+  choice(o.items.length > 1 ? "cancel_pizza" : "cancel_last_pizza", `/v1/pizzas/${p.id}/cancellation`, { danger: true }),
+  ...(p.state === "QUEUED" ? offerRecipes(o, o.items.filter((_, n) => o.pizzas[n] !== p), "orders.replace_dish") : [])], listWishes(o), t("dialog.close"));
 
 /** Reports a bad pizza, so that it is made again. The new pizza has a new ID, so repeating the request has no further effect. */
-export const remake = (p, order) => confirm(`Pizza ${p.id} of order ${order.id}`, [{ label: "Make it again", note: `this ${p.recipe} is thrown away, wherever it is, and a new one is made`, path: `/v1/pizzas/${p.id}/remake`, danger: true }], [`${capital(p.recipe)}, ${plain(p.state)}`]);
+export const remake = (p, o) => confirm(titlePizza(p, o), [choice("remake", `/v1/pizzas/${p.id}/remake`, { danger: true })]);
 
 export function decide(incident, decision) {
-  const label = capital(plain(decision));
-  const danger = decision === "take_over", note = danger && "every device obeys this cluster from now on. If the other cluster is cooking, its pizzas are lost";
-  confirm(`Question ${incident.id}`, [{ label, note, danger, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" }], [incident.question]);
+  const label = translate("decision", decision), danger = decision === "take_over";
+  const only = { label, note: danger && t("decision.take_over.note"), danger, signed: true, reason: label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" };
+  // These incidents need an engineer, who needs the kitchen's full text.
+  const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions"].includes(incident.kind);
+  confirm(t(incident.message.key, incident.message.values), [only], isTechnical ? [incident.question] : []);
 }
 
-export const transfer = node => confirm(`Put replica ${node} in charge`, [{ label: `Put replica ${node} in charge`, note: "devices finish their tasks; new tasks wait for a moment", path: "/v1/cluster/transfer", body: { to: node } }]);
+export const transfer = node => confirm(t("cluster.replica", { node }), [choice("transfer", "/v1/cluster/transfer", { body: { to: node } })]);

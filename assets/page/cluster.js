@@ -1,61 +1,63 @@
-// Shows the replicas, which of them is or was in charge, and the connection to the main backend.
+// Shows the replicas, which of them is or was in charge, and the connections to the brokers and the main backend.
 
 import { may } from "./access.js";
 import { transfer } from "./actions.js";
-import { isLeaderless, uncontrolledSince } from "./alarm.js";
 import { h } from "./dom.js";
+import { isLeaderless, isLost, isOld } from "./headline.js";
 import { isMember, link } from "./link.js";
 import { left, since, store } from "./store.js";
-import { amount, clock, plain, tone } from "./words.js";
+import { t } from "./text.js";
+import { formatTime, table } from "./words.js";
+
+/** A replica is shown as behind if it lacks more log entries than this. */
+const LAG_MAX = 100;
 
 export function cluster() {
   const c = store.cluster, charge = isLeaderless() ? null : store.kitchen?.in_charge;
   if (!c) return [];
   return [
-    h("p", {}, charge ? [h("b", {}, `Replica ${charge.node} is in charge`), ` (for ${clock(since(charge.since_ms, "kitchen"))})`, h("span.soft", {}, ` · epoch ${charge.epoch}`)]
-      : h("b.bad", {}, "No replica is in charge"), c.leader === null && h("span.bad", {}, " · replica ", c.seen_by, " sees no leader")),
-    h("table", {}, h("thead", {}, h("tr", {}, ["Replica", "Role", "Behind by", "Status", ""].map(t => h("th", { scope: "col" }, t)))),
-      h("tbody", {}, c.members.map(member))),
-    c.storage.low && h("p.bad", {}, "The disk of this replica is nearly full. Free some space. While it is in charge, the kitchen accepts no new orders."),
+    h("p", {}, charge ? h("b", {}, t("cluster.in_charge", charge)) : h("b.bad", {}, t("cluster.nobody"))),
+    table(["column.replica", "column.status"], c.members.map(member)),
     brokers(),
-    !isMember() && h("p.warn", {}, `At this address (${location.host}), the page can't switch to another replica. Unless a proxy does that, open it at ${c.members.map(m => m.api).filter(Boolean).join(" or ")} instead.`),
-    h("h3", {}, "Replicas in charge, latest first"),
-    h("ul.plain", {}, store.failovers.map(f => h("li", { key: f.epoch }, h("time", {}, new Date(f.at).toLocaleTimeString()), ` replica ${f.node} `, h("small.soft", {}, `epoch ${f.epoch}`)))),
+    !isMember() && h("p.warn", {}, t("cluster.no_member", { addresses: c.members.map(m => m.api).filter(Boolean).join(", ") })),
     ...backend(),
+    h("h3", {}, t("cluster.events")), h("ul", {}, listEvents().map(([at, text]) => h("li", {}, h("span.soft", {}, formatTime(at)), ` ${text}`))),
   ].filter(Boolean);
 }
 
+/** Returns the changes of leader, and the devices that have failed repeatedly in the last hour, latest first. */
+function listEvents() {
+  const failed = (store.escalations ?? []).filter(e => since(e.ago_ms, "escalations") < 3_600_000).slice(-5);
+  return [...store.failovers.map(f => [f.at, t("cluster.took_charge", f)]), ...failed.map(e => [e.at, t("cluster.escalation", e)])].sort().reverse();
+}
+
 function member(m) {
-  const ready = store.ready.get(m.node), role = store.cluster.leader === m.node ? "leader" : m.role;
-  const lag = store.led?.members?.find(x => x.node === m.node)?.lag;
-  const reads = store.cluster.seen_by === m.node ? " · used by this page" : "";
-  const answer = ready ? h("span.good", {}, "ready") : ready === false ? h("span.warn", {}, "not ready") : isMember() ? h("span.bad", {}, "no response") : h("span.soft", {}, "unknown");
-  return h("tr", { key: m.node }, h("td", {}, h("b", {}, String(m.node)), " ", h("small.soft", {}, m.api ?? "")), h("td", { class: ready === null ? "soft" : tone(role) }, role),
-    h("td", { class: lag > 100 ? "bad" : "" }, lag === undefined || lag === null ? "?" : amount(lag, "entry", "entries")), h("td", {}, answer, h("small.soft", {}, reads)),
-    h("td", {}, role !== "leader" && may("/v1/cluster/transfer") && h("button.quiet", { onclick: () => transfer(m.node), "aria-label": `put replica ${m.node} in charge` }, "Put in charge")));
+  const ready = store.ready.get(m.node), lag = store.led?.members?.find(other => other.node === m.node)?.lag;
+  const [level, state] = ready ? (lag > LAG_MAX ? ["warn", "behind"] : ["good", "ready"]) : ready === false ? ["warn", "not_ready"] : ready === null && isMember() ? ["bad", "silent"] : ["soft", "unknown"];
+  return h("tr", { key: m.node }, h("td", {}, h("b", {}, String(m.node)), " ", h("small.soft", {}, m.api ?? "")),
+    h("td", {}, h("div.row", {}, h("span", { class: level }, t(`cluster.${state}`)),
+      store.cluster.leader !== m.node && ready && may("/v1/cluster/transfer") && h("button.quiet.end", { onclick: () => transfer(m.node) }, t("action.transfer")))));
 }
 
 /** Returns the state of the message brokers. Only the replica in charge reports it. */
 function brokers() {
-  const all = store.led?.tenure?.brokers ?? [], away = all.filter(b => !b.connected);
-  return all.length > 0 && h("p.soft", {}, `Message brokers: ${all.length - away.length} of ${all.length} connected`, away.length > 0 && h("span.bad", {}, ` · not connected: ${away.map(b => b.url).join(", ")}`));
+  const all = store.led?.tenure?.brokers ?? [], away = all.filter(b => !b.connected).map(b => b.url);
+  return all.length > 0 && h("p", { class: away.length ? "bad" : "soft", title: away.join(", ") }, t("cluster.brokers", { up: all.length - away.length, of: all.length }));
 }
 
 function backend() {
-  const k = store.kitchen, b = k?.backend;
+  const b = store.kitchen?.backend;
   if (!b) return [];
   const lease = left(b.lease_left_ms, "kitchen");
-  return [h("h3", {}, "Main backend"),
-    h("p", {}, lease > 0 ? ["If contact is lost, its orders can still be started for ", h("b.good", {}, clock(lease))] : h("b.bad", {}, "No contact for too long: its orders can't be started"),
-      ` · ${amount(k.feed_waiting, "result")} to send · configuration version ${b.configuration}`),
-    b.configuration_refused && h("p.warn", {}, `This kitchen rejected part of the configuration: ${b.configuration_refused}`),
-    b.outcomes_dropped > 0 && h("p.bad", {}, `${b.outcomes_dropped} results were lost before they could be sent. Check the connection to the backend.`)];
+  return [lease > 0 ? h("p.soft", {}, t("cluster.backend", { time: formatTime(Date.now() + lease), count: store.kitchen.feed_waiting })) : h("p.bad", {}, t("headline.backend")),
+    b.configuration_refused && h("p.warn", {}, t("cluster.refused", { reason: b.configuration_refused })),
+    b.outcomes_dropped > 0 && h("p.bad", {}, t("cluster.dropped", { count: b.outcomes_dropped }))];
 }
 
-/** Returns the state of the page's own connection. */
+/** Returns the state of the page's connection, and the number of replicas that are ready. */
 export function linked() {
-  const for_ms = performance.now() - link.since, old = performance.now() - store.readAt;
-  if (uncontrolledSince()) return h("span.pill.bad", {}, isLeaderless() ? `replica ${store.cluster?.seen_by ?? "…"} is cut off` : "no contact with devices");
-  if (link.state === "live" && old < 4_000) return h("span.pill.good", { title: link.at }, `live · replica ${store.cluster?.seen_by ?? "…"}`);
-  return h("span.pill.bad", {}, `${plain(link.state)} · ${clock(Math.max(for_ms, old))}`);
+  const count = { up: [...store.ready.values()].filter(Boolean).length, of: store.ready.size };
+  const isLive = link.state === "live" && !isOld(), isShort = isMember() && count.up < count.of;
+  return h("span.pill", { key: "link", title: link.at, class: isLost() || !isLive ? "bad" : isShort ? "warn" : "soft" },
+    !isLive ? t("link.connecting") : isMember() && count.of ? t("link.replicas", count) : t("link.live"));
 }

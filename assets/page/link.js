@@ -3,13 +3,14 @@
 // The page is loaded from one replica, and gets the addresses of the others from /v1/cluster (store.js). They accept the page's requests,
 // because its origin is the address of a member (crates/controller/src/http/origin.rs).
 
-import { access, enter, headers, refused } from "./access.js";
+import { access, enter } from "./access.js";
+import { headers, request } from "./token.js";
 
 /** The address from which the page was loaded, including the path prefix of a proxy. */
 const home = location.origin + location.pathname.replace(/\/[^/]*$/, "");
 
 /** The current replica and the state of the connection. `skew` is the kitchen's clock minus the browser's clock, in ms. */
-export const link = { at: home, state: "connecting", since: performance.now(), moves: 0, skew: 0 };
+export const link = { at: home, state: "connecting", since: performance.now(), moves: 0, skew: 0, onWrite() {} };
 
 const PROBE_MS = 1_000;
 const READ_MS = 5_000;
@@ -20,17 +21,17 @@ let others = [];
 let known = [];
 let stream = null;
 
-/** Stores the addresses of the replicas, from the list of the cluster's members. */
-export function learn(members) {
+/** Stores the addresses of the replicas, from the list of the cluster's members. `demoUrl` is set only in a demo. */
+export function learn(members, demoUrl = "") {
   known = members.filter(m => m.api).map(m => (m.api.includes("://") ? m.api : `${location.protocol}//${m.api}`).replace(/\/$/, ""));
   others = isMember() ? known : [home];
-  if (known.length) restrictConnections();
+  if (known.length) restrictConnections([...known, demoUrl]);
 }
 
 /** Lets the page connect only to the members until it is reloaded. The server's policy is public, so it does not name them. */
-function restrictConnections() {
+function restrictConnections(allowed) {
   if (document.getElementById("member-policy")) return;
-  const policy = { id: "member-policy", httpEquiv: "content-security-policy", content: `connect-src 'self' ${known.join(" ")}` };
+  const policy = { id: "member-policy", httpEquiv: "content-security-policy", content: `connect-src 'self' ${allowed.join(" ")}` };
   document.head.append(Object.assign(document.createElement("meta"), policy));
 }
 
@@ -38,21 +39,33 @@ function restrictConnections() {
 export const isMember = () => known.length === 0 || known.includes(location.origin);
 
 /** Sends a request. Throws an Error with a human-readable message, and with the problem document as `problem` if there is one. */
-export async function ask(path, { at = link.at, body, method = "POST", limitMs = READ_MS } = {}) {
-  const options = { signal: AbortSignal.timeout(limitMs), cache: "no-store", headers: headers() };
-  if (body) Object.assign(options, { method, headers: headers({ "content-type": "application/json" }), body: JSON.stringify(body) });
-  const answer = await fetch(at + path, options);
-  // The token is no longer valid. When the page reconnects, it asks for a new one.
-  if (answer.status === 401) { refused(); leave(); }
+export async function ask(path, { at = link.at, ...options } = {}) {
+  const answer = await request(at + path, options).catch(error => {
+    // The token is no longer valid. When the page reconnects, it asks for a new one.
+    if (error.status === 401) { access.in = false; leave(); }
+    throw error;
+  });
   const date = Date.parse(answer.headers.get("date") ?? "");
   if (date && Math.abs(date - Date.now() - link.skew) > 1_500) link.skew = date - Date.now();
-  if (!answer.ok) {
-    const problem = await answer.json().catch(() => ({}));
-    throw Object.assign(new Error(problem.detail || problem.title || answer.statusText), { problem, status: answer.status });
-  }
+  if (options.body) link.onWrite();
   // Fails if the connection was cut in the middle of the response. Such a response must not be treated as empty.
   const text = await answer.text();
   return { json: text ? JSON.parse(text) : {}, index: Number(answer.headers.get("brigade-index")) };
+}
+
+/** Sends a request that may be repeated to one replica after another, until one accepts it. */
+export async function askAny(path, options) {
+  let failure;
+  // The current replica is asked again at the end, because an election may have ended by then.
+  for (const at of [link.at, ...others.filter(other => other !== link.at), link.at]) {
+    try {
+      return await ask(path, { ...options, at });
+    } catch (error) {
+      if (error.status < 500) throw error;
+      failure = error;
+    }
+  }
+  throw failure;
 }
 
 /** Returns true if a replica is ready, false if it responds that it is not, and null if it does not respond. */
@@ -132,5 +145,5 @@ function handleMessage(message, handleEntry) {
   if (message.startsWith("event: gone")) throw new Error("this replica no longer has these events");
   if (message.startsWith("event: cut-off")) throw new Error("this replica is cut off from the others");
   const data = message.split("\n").find(line => line.startsWith("data:"));
-  if (data) handleEntry(JSON.parse(data.slice(5)));
+  if (data && !message.startsWith("event: position")) handleEntry(JSON.parse(data.slice(5)));
 }

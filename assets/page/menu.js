@@ -1,29 +1,29 @@
 // The menu and the stock, with the actions to mark something as sold out and to enter deliveries.
 
-import { confirm } from "./actions.js";
+import { choice } from "./actions.js";
+import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
 import { link } from "./link.js";
 import { left, store } from "./store.js";
-import { capital, clock } from "./words.js";
+import { t } from "./text.js";
+import { formatTime, table } from "./words.js";
 
 const findMark = (kind, id) => store.menu?.marks.find(mark => mark.kind === kind && mark.id === id);
-const formatTime = time => new Date(time).toLocaleString([], { dateStyle: "short", timeStyle: "short" });
-const describeLack = (lack, id) => `sold out${lack.until ? ` until ${formatTime(lack.until)}` : ""}${lack.id === id ? "" : `: no ${lack.id}`}`;
-const table = (heads, rows) => h("table", {}, h("thead", {}, h("tr", {}, heads.map(text => h("th", { scope: "col" }, text)))), h("tbody", {}, rows));
-const button = (kind, id, title = id) => h("button.quiet", { onclick: () => aboutArticle(kind, id), "aria-label": `${kind} ${title}` }, title);
+const describeLack = (lack, id) => (lack.until ? t("menu.sold_out_until", { time: formatTime(lack.until) }) : t("menu.sold_out")) + (lack.id === id ? "" : ` (${lack.id})`);
+const button = (kind, id, title) => h("td", {}, h("button.quiet", { onclick: () => aboutArticle(kind, id, title || id), "data-id": `${kind}/${id}` }, title || id));
 
 export function menu() {
   if (!store.menu) return [];
   const stock = store.ingredients ?? [], options = listOptions();
-  return [table(["Recipe", "Status", "Allergens"], store.menu.items.map(offerRow)),
-    options.length > 0 && table(["Size or option", "Status", "Allergens"], options.map(optionRow)),
-    stock.length > 0 && table(["Ingredient", "Status", "Level", "Reserved", "Hoppers"], stock.map(stockRow))].filter(Boolean);
+  return [table(["column.recipe", "column.status", "column.allergens"], store.menu.items.map(offerRow)),
+    options.length > 0 && table(["column.option", "column.status", "column.allergens"], options.map(optionRow)),
+    stock.length > 0 && table(["column.ingredient", "column.status", "column.level", "column.reserved", "column.hoppers"], stock.map(stockRow))].filter(Boolean);
 }
 
-const status = (lack, id, otherwise) => h("td", { class: lack ? "bad" : "" }, lack ? describeLack(lack, id) : otherwise);
+const status = (lack, id, otherwise) => h("td", { class: lack && "bad" }, lack ? describeLack(lack, id) : otherwise || t("menu.available"));
 
-const offerRow = o => h("tr", { key: o.recipe }, h("td", {}, button("recipe", o.recipe, o.title || o.recipe)),
-  status(o.sold_out, o.recipe, o.left === undefined ? "available" : `${o.left} left`), h("td", {}, o.allergens.join(", ") || "none declared"));
+const offerRow = o => h("tr", { key: o.recipe }, button("recipe", o.recipe, o.title),
+  status(o.sold_out, o.recipe, o.left !== undefined && t("menu.left", { count: o.left })), h("td", {}, o.allergens.join(", ") || t("menu.undeclared")));
 
 /** Returns each size and option once, with its offers in all recipes. */
 function listOptions() {
@@ -31,28 +31,27 @@ function listOptions() {
   return [...new Set(all.map(([id]) => id))].map(id => [id, all.filter(([other]) => other === id).map(([, offer]) => offer)]);
 }
 
-const optionRow = ([id, offers]) => h("tr", { key: id }, h("td", {}, button("option", id, offers[0].title || id)),
-  status(findMark("option", id) ?? (offers.every(o => o.sold_out) && offers[0].sold_out), id, "available"), h("td", {}, [...new Set(offers.flatMap(o => o.allergens))].join(", ")));
+const optionRow = ([id, offers]) => h("tr", { key: id }, button("option", id, offers[0].title),
+  status(findMark("option", id) ?? (offers.every(o => o.sold_out) && offers[0].sold_out), id), h("td", {}, [...new Set(offers.flatMap(o => o.allergens))].join(", ")));
 
 function stockRow(i) {
-  const warn = (ms, soon, now) => ms !== null && h("span.warn", {}, ms ? `${soon} ${clock(Math.max(0, left(ms, "ingredients")))}` : now);
-  const forecast = warn(i.runs_out_in_ms, "runs out in", "used up") || warn(i.hoppers_empty_in_ms, "hoppers empty in", "hoppers empty");
-  const isLow = i.level !== null && i.level - i.reserved < i.low;
-  return h("tr", { key: i.id }, h("td", {}, button("ingredient", i.id)), status(findMark("ingredient", i.id), i.id, forecast || (isLow ? h("span.warn", {}, "low") : "available")),
-    h("td", {}, i.level ?? "not counted"), h("td", {}, i.reserved), h("td", {}, Object.entries(i.hoppers).map(([device, level]) => `${device}: ${level}`).join(", ")));
+  const forecast = (ms, key) => ms !== null && t(key, { time: formatTime(Date.now() + left(ms, "ingredients")) });
+  const warning = forecast(i.runs_out_in_ms, "menu.runs_out") || forecast(i.hoppers_empty_in_ms, "menu.hoppers_empty") || (i.level !== null && i.level - i.reserved < i.low && t("menu.low"));
+  return h("tr", { key: i.id }, button("ingredient", i.id), status(findMark("ingredient", i.id), i.id, warning && h("span.warn", {}, warning)),
+    h("td", {}, i.level ?? t("menu.uncounted")), h("td", {}, i.reserved), h("td", {}, Object.entries(i.hoppers).map(([device, level]) => `${device}: ${level}`).join(", ")));
 }
 
-export function aboutArticle(kind, id) {
+export function aboutArticle(kind, id, title = id) {
   const body = { kind, id }, isStock = kind === "ingredient";
-  const amount = (name, min) => ({ name, label: "Amount, in the unit of the recipes", input: { type: "number", min }, read: Number });
-  const minutes = { name: "until", label: "Minutes", input: { type: "number", min: 1, max: 500_000 }, read: n => new Date(Date.now() + link.skew + n * 60_000).toISOString() };
-  confirm(`${capital(kind)} ${id}`, [
+  const amount = (name, min) => ({ name, label: t("menu.amount"), input: { type: "number", min }, read: Number });
+  const minutes = { name: "until", label: t("menu.minutes"), input: { type: "number", min: 1, max: 500_000 }, read: n => new Date(Date.now() + link.skew + n * 60_000).toISOString() };
+  confirm(title, [
     // The ID stays the same while the dialog is open, so that a retry does not add the delivery twice.
-    isStock && { label: "Enter a delivery", path: `/v1/ingredients/${id}/deliveries`, body: { id: `page-${Date.now()}` }, field: amount("amount", 1) },
-    isStock && { label: "Enter a count", note: "the amount in the whole kitchen", path: `/v1/ingredients/${id}/count`, field: amount("level", 0) },
-    findMark(kind, id) && { label: "Available again", path: "/v1/menu/available", body },
-    { label: "Sold out", note: "until someone makes it available again", path: "/v1/menu/sold-out", body },
-    { label: "Sold out for a while", path: "/v1/menu/sold-out", body, field: minutes },
-    kind === "recipe" && { label: "Remove from the menu", method: "DELETE", path: `/v1/recipes/${id}`, danger: true },
-  ].filter(Boolean), ["Marking something as sold out stops new orders. Accepted orders are still made."]);
+    isStock && choice("deliver", `/v1/ingredients/${id}/deliveries`, { body: { id: `page-${Date.now()}` }, field: amount("amount", 1) }),
+    isStock && choice("count", `/v1/ingredients/${id}/count`, { field: amount("level", 0) }),
+    findMark(kind, id) && choice("available", "/v1/menu/available", { body }),
+    choice("sold_out", "/v1/menu/sold-out", { body }),
+    choice("pause", "/v1/menu/sold-out", { body, field: minutes }),
+    kind === "recipe" && choice("remove", `/v1/recipes/${id}`, { method: "DELETE", danger: true }),
+  ].filter(Boolean), [t("menu.effect")]);
 }

@@ -4,7 +4,7 @@
 import { access } from "./access.js";
 import { ask, isMember, leave, learn, link } from "./link.js";
 
-export const store = { why: new Map(), pizzas: new Map(), ready: new Map(), failovers: [], history: [], last: null, events: 0, readAt: performance.now() };
+export const store = { why: new Map(), pizzas: new Map(), ready: new Map(), failovers: [], last: null, events: 0, readAt: performance.now() };
 
 /** `changed` is called when the page must be redrawn. main.js sets it. */
 export const listeners = { changed: () => {} };
@@ -13,6 +13,7 @@ const STALE = "consistency=stale";
 /** The reads. `gap` is the minimum interval, and `idle` the interval without events, in ms. `wakes` matches the events that trigger the read. */
 const READS = [
   { name: "kitchen", path: `/v1/kitchen?${STALE}`, gap: 500, idle: 2_000, wakes: /order|pizza|device|kitchen|charge|incident/ },
+  { name: "headline", path: "/v1/headline", gap: 400, idle: 1_000, wakes: /order|device|kitchen|charge|incident/ },
   { name: "devices", path: `/v1/devices?${STALE}`, gap: 200, idle: 2_000, wakes: /attempt|device|pizza|escalated|kitchen|incident/ },
   { name: "open", path: `/v1/orders?status=active&order=oldest&limit=40&${STALE}`, gap: 300, idle: 5_000, wakes: /order|pizza|incident/ },
   // A request scans only 2,000 archived orders, so it must begin with the newest.
@@ -23,17 +24,21 @@ const READS = [
   { name: "incidents", path: `/v1/incidents?open=true&${STALE}`, gap: 200, idle: 3_000, wakes: /incident/ },
   { name: "escalations", path: `/v1/escalations?${STALE}`, gap: 500, idle: 15_000, wakes: /escalated/ },
   { name: "statistics", path: `/v1/statistics?${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
+  { name: "production", path: `/v1/production?by=quarter_hour&${STALE}`, gap: 10_000, idle: 60_000, wakes: /order_changed/, whole: true },
   { name: "recipes", path: `/v1/recipes?${STALE}`, gap: 500, idle: 60_000, wakes: /recipe/ },
   { name: "menu", path: `/v1/menu?${STALE}`, gap: 1_000, idle: 10_000, wakes: /recipe|menu|order|incident/, whole: true },
   { name: "ingredients", path: `/v1/ingredients?${STALE}`, gap: 1_000, idle: 5_000, wakes: /recipe|menu|order|incident/ },
   { name: "cluster", read: readCluster, gap: 300, idle: 2_000, wakes: /charge/ },
-  { name: "explanations", read: explainIdle, gap: 800, idle: 1_500, wakes: /device|attempt/ },
+  { name: "explanations", read: explainIdle, gap: 2_000, idle: 3_000, wakes: /device|attempt/ },
   { name: "strays", read: findStrays, gap: 500, idle: 1_500, wakes: /$^/ },
 ].map(read => ({ ...read, asked: -Infinity, waits: true, runs: false }));
 
 /** `left` returns the time until an event, and `since` the time since an event, in ms. Both take into account how long ago the value was read. */
 export const left = (ms, name) => ms - (performance.now() - (store[`${name}At`] ?? performance.now()));
 export const since = (ms, name) => ms + (performance.now() - (store[`${name}At`] ?? performance.now()));
+
+/** Triggers all reads, because a change made on this page may not cause an event. */
+link.onWrite = () => READS.forEach(read => { read.waits = true; });
 
 /** Prepares for a new connection: triggers all reads, and returns the log index after which the event stream continues. */
 export async function startIndex() {
@@ -79,7 +84,6 @@ async function start(read, now) {
       store[read.name] = read.whole ? json : json.items ?? json;
       if (read.reversed) json.items.reverse();
       if (read.name === "kitchen") noteCharge(json.in_charge);
-      if (read.name === "kitchen" && !store.history.length) sample();
     }
     if (link.state === "live") store.readAt = performance.now();
   } catch {
@@ -103,7 +107,7 @@ async function readCluster() {
   try {
     const { json } = await ask("/v1/cluster", { limitMs: 1_000 });
     store.cluster = json;
-    learn(json.members);
+    if (store.kitchen) learn(json.members, store.kitchen.demo_url);
     doubts = json.leader === null ? doubts + 1 : 0;
   } catch (error) {
     doubts += 2;
@@ -126,7 +130,7 @@ async function explainIdle() {
   for (const id of store.why.keys()) if (!idle.some(d => d.id === id)) store.why.delete(id);
   for (const { id } of idle) {
     const { json } = await ask(`/v1/devices/${encodeURIComponent(id)}/explanation?${STALE}`);
-    store.why.set(id, { ...json.items[0], at: performance.now() });
+    store.why.set(id, json.items[0]?.text);
   }
 }
 
@@ -155,12 +159,11 @@ async function readCollected() {
 
 export const canUndo = o => Date.parse(o.undo_until) > Date.now() + link.skew;
 
-const SAMPLES = 720;
+/** Returns the title of a recipe, or its ID if it has none. */
+export const nameDish = id => store.recipes?.find(recipe => recipe.id === id)?.title || id;
 
-/** Adds a point to the charts. main.js calls this every five seconds. Points are kept for an hour. */
-export function sample() {
-  if (!store.kitchen || link.state !== "live") return;
-  const rate = store.kitchen.rate;
-  store.history.push({ at: Date.now(), made: rate?.pizzas_per_hour ?? 0, limit: rate?.limit_per_hour ?? 0, open: store.kitchen.open_orders });
-  if (store.history.length > SAMPLES) store.history.shift();
-}
+/** Returns all known pizzas by ID: the pizzas in open orders, and those that were read separately. */
+export const idPizzas = () => new Map([...store.pizzas, ...(store.open ?? []).flatMap(o => o.pizzas.map(p => [p.id, p]))]);
+
+/** Like `left`, for a time of a pizza. If the pizza was read separately, `at` is the time when it was read. */
+export const ahead = (pizza, ms) => (pizza.at ? ms - (performance.now() - pizza.at) : left(ms, "open"));

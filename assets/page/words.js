@@ -1,42 +1,48 @@
-// Formats numbers and states for people.
+// Formats times, prices and orders for people. A time of day is always "19:04", and a countdown is always "3:20".
 
-/** Formats a duration: "0:07", "3:20" or "1:02:05", with a minus sign if it is negative. */
+import { h } from "./dom.js";
+import { locale, otherLanguage, t } from "./text.js";
+
+/** Formats a duration: "0:07", "3:20" or "1:02:05". A negative duration is shown as "0:00". */
 export function clock(ms) {
-  const s = Math.abs(Math.round(ms / 1000)), two = n => String(n).padStart(2, "0");
-  const text = s < 3600 ? `${Math.floor(s / 60)}:${two(s % 60)}` : `${Math.floor(s / 3600)}:${two(Math.floor(s / 60) % 60)}:${two(s % 60)}`;
-  return ms <= -500 ? `−${text}` : text;
+  const s = Math.max(0, Math.round(ms / 1000)), two = n => String(n).padStart(2, "0");
+  return s < 3600 ? `${Math.floor(s / 60)}:${two(s % 60)}` : `${Math.floor(s / 3600)}:${two(Math.floor(s / 60) % 60)}:${two(s % 60)}`;
 }
 
-/** Formats a countdown. The last ten seconds are shown with tenths, so that it is obvious that time is running out. */
-export const countdown = ms => (ms < 10_000 ? `${(Math.max(0, ms) / 1000).toFixed(1)} s` : clock(ms));
+export const minutes = ms => t("time.minutes", { count: Math.ceil(Math.abs(ms) / 60_000) });
 
-/** Converts "IN_PROGRESS" to "in progress". */
-export const plain = word => String(word).toLowerCase().replaceAll("_", " ");
+const TIME = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
+const [TODAY, OTHER_DAY] = [TIME, { ...TIME, weekday: "short", day: "numeric", month: "short" }].map(format => new Intl.DateTimeFormat(locale, format));
 
-/** Returns the text with a capital first letter. */
+export const formatHour = time => TODAY.format(new Date(time));
+
+/** Formats a time of day, with the date if it is more than 12 hours away. */
+export const formatTime = time => (Math.abs(new Date(time) - Date.now()) < 43_200_000 ? TODAY : OTHER_DAY).format(new Date(time));
+
+/** Formats an amount that is given in the currency's minor unit. */
+export function formatPrice(amount, currency) {
+  const format = new Intl.NumberFormat(locale, { style: "currency", currency });
+  return format.format(amount / 10 ** format.resolvedOptions().maximumFractionDigits);
+}
+
 export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 
-export const amount = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many}`;
-
-const TONES = { good: "NORMAL IDLE READY COLLECTED PACKED leader", busy: "BUSY BAKING LOADING UNLOADING PREPPING FINISHING IN_PROGRESS",
-  warn: "DEGRADED DRAINING HELD SUSPENDED SUSPECT PENDING MAINTENANCE UNCERTAIN candidate learner RETURNED",
-  bad: "OUT_OF_ORDER LOST STUCK UNCONTROLLED QUARANTINED FAILED DISCARDED stopped" };
+const TONES = { good: "NORMAL READY COLLECTED PACKED", busy: "BUSY PREPPING PREPPED UNLOADING UNLOADED SHELVED FINISHING FINISHED IN_PROGRESS",
+  warn: "DEGRADED DRAINING HELD SUSPENDED SUSPECT PENDING MAINTENANCE LOADING BAKING BAKED RETURNED WAITING",
+  bad: "OUT_OF_ORDER UNREACHABLE LOST STUCK UNCONTROLLED QUARANTINED FAILED DISCARDED UNCERTAIN" };
 const TONE = new Map(Object.entries(TONES).flatMap(([tone, words]) => words.split(" ").map(word => [word, tone])));
 
-/** Returns the colour class of a state: good, busy, warn or bad. Waiting states have none. The page also shows each state in words. */
+/** Returns the colour class of a state: good, busy, warn or bad. Idle states have none. The page also shows each state in words. */
 export const tone = state => TONE.get(state) ?? "";
-
-/** Describes a hold: its owner, start and reason. */
-export const heldBy = hold => `held by ${hold.owner} since ${new Date(hold.since).toLocaleString([], { dateStyle: "short", timeStyle: "short" })}${hold.reason && ` (${hold.reason})`}`;
-
-/** Returns a pizza's size, options and note. */
-export const describeWishes = p => [p.extras, p.note && `“${p.note}”`].filter(Boolean).join(" · ");
-
-/** Returns a line for each pizza with allergens, options or a note, and one for the order's note. A guest's text always comes last. */
-export function listWishes(o) {
-  const describe = p => [p.recipe, p.allergens?.length && `allergens: ${p.allergens.join(", ")}`, describeWishes(p)].filter(Boolean);
-  return [...o.pizzas.map(describe).filter(parts => parts.length > 1).map(parts => parts.join(" · ")), o.note && `Note: “${o.note}”`].filter(Boolean);
-}
 
 /** Returns the name by which staff call out an order. */
 export const nameOrder = o => [o.display_number, o.guest_name].filter(Boolean).join(" · ") || o.id;
+
+/** Returns a table. `heads` are keys of texts. */
+export const table = (heads, rows) => h("table", {}, h("thead", {}, h("tr", {}, heads.map(key => h("th", { scope: "col" }, t(key))))), h("tbody", {}, rows));
+
+/** Returns the header of a page. `views` lists the fragments of its views, and `status` has elements for the right side. */
+export const header = (title, views, current, status) => [
+  h("img.mark", { src: "./icon.svg", alt: "" }), h("h1", {}, title),
+  h("nav", {}, views.map(view => h("a", { key: view, href: `#${view}`, "aria-current": view === current && "page" }, t(`view.${view}`)))),
+  h("div.row.end", {}, status, h("button.quiet", { key: "language", onclick: otherLanguage.choose }, otherLanguage.name))];

@@ -28,7 +28,8 @@ fn token_revoked_by_command_is_rejected_by_running_backend() {
     assert!(audit.contains("command line") && audit.contains("operator ann"), "{audit}");
     let list = run_backend(dir.path(), &["tokens"]).stdout;
     let row: Vec<&str> = list.lines().nth(1).unwrap().split_whitespace().collect();
-    assert!(row[1] == "ann" && row[4] > row[3] && !list.contains(token.trim()), "{list}");
+    let in_88_days = brigade::web::rfc3339(brigade::clock::wall_ms() + 88 * 86_400_000);
+    assert!(row[1] == "ann" && row[4] > in_88_days.as_str() && !list.contains(token.trim()), "{list}");
     assert_eq!(run_backend(dir.path(), &["revoke", row[0], "--yes"]).code(), 0);
     assert_ne!(ctl(&["tokens", "list"]).code(), 0);
     assert_eq!(run_backend(dir.path(), &["revoke", row[0], "--yes"]).code(), 1);

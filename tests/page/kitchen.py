@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import pathlib
 import re
 import signal
 import subprocess
@@ -20,21 +21,19 @@ def request(url, body=None, method=None, token=None, key=None):
 
 
 class Kitchen:
-    """Runs `brigade demo --closed` for a `with` block. Its three replicas require tokens, as at a real site.
+    """Runs `brigade demo` for a `with` block. If `closed` is true, its three replicas require tokens, as at a real site.
 
-    The demo exits if one of its processes is killed while its own orders are open. So the demo places only one order, and this class places the
-    others.
+    The demo places only one order, and this class places the others. Killed replicas stay dead.
     """
 
-    def __init__(self, program, orders=40, speed=10):
-        command = [program, "demo", "--random-ports", "--no-restart", "--closed", "--orders", "1", "--speed", str(speed)]
+    def __init__(self, program, orders=40, speed=10, closed=True):
+        command = [program, "demo", "--random-ports", "--no-restart", "--orders", "1", "--speed", str(speed)] + ["--closed"] * closed
         self.process = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
         # The demo suggests this command once its own order is done.
-        found = next(filter(None, (re.search(r"--api (\S+) --token-file (\S+)", line) for line in self.process.stderr)), None)
+        found = next(filter(None, (re.search(r"--api (\S+)(?: --token-file (\S+))?", line) for line in self.process.stderr)), None)
         assert found, "the demo did not start"
         self.apis = dict(enumerate(found[1].split(","), start=1))
-        with open(found[2]) as file:
-            self.token = file.read()
+        self.token = pathlib.Path(found[2]).read_text() if closed else None
         # This order is due soon, but has the lowest priority, so it will be late.
         self.put("/v1/orders/table-0", {"items": ["margherita"] * 4, "promise_ms": 20_000, "priority": -10})
         menu = [recipe["id"] for recipe in self.get("/v1/recipes")["items"]]

@@ -9,17 +9,19 @@ import sys
 import threading
 import time
 
+import design
+import ordering
 from browser import Browser
 from kitchen import Kitchen, request
 
 FIRST_PAINT_MS_MAX = 300
-BYTES_MAX = 100_000
+BYTES_MAX = 150_000
 BEHIND_MS_MAX = 1_000
 UPDATES_PER_S = 60
 # On a 10-inch tablet with 1280 x 800 pixels, letters of this size can be read from a distance of two metres.
 WALL_PX_MIN = 34
 
-LOADED = """performance.getEntriesByType('resource').filter(e => /\\.(js|css)$/.test(e.name)).reduce((sum, e) => sum + e.transferSize,
+LOADED = """performance.getEntriesByType('resource').filter(e => /\\.(js|css|json|svg)$/.test(e.name)).reduce((sum, e) => sum + e.transferSize,
   performance.getEntriesByType('navigation')[0].transferSize)"""
 
 
@@ -99,20 +101,6 @@ def loads_quickly(browser, url):
     return paints[0] < FIRST_PAINT_MS_MAX and size < BYTES_MAX
 
 
-def shoot_all_sizes(browser, folder, name):
-    browser.run("scrollTo(0, 0)")
-    for scheme in ["light", "dark"]:
-        browser.colours(scheme)
-        browser.size(1600, 1400)
-        time.sleep(0.5)
-        browser.shoot(f"{folder}/{name}-{scheme}.png")
-    browser.size(1024, 768)
-    time.sleep(0.5)
-    browser.shoot(f"{folder}/{name}-tablet.png")
-    browser.colours("light")
-    browser.size(1600, 1400)
-
-
 def check_failover(browser, kitchen):
     """Kills the leader, which has served the page. The page must continue with another replica."""
     killed = kitchen.in_charge()
@@ -134,12 +122,12 @@ def check_alarm(browser, kitchen, folder):
     """Suspends all replicas but one. Every view must show an alarm that lists the ovens to empty by hand, and nothing may look normal."""
     browser.wait_for("a pizza is in an oven", "brigade.store.devices.some(d => d.kind === 'oven' && d.lanes.some(l => l.content))")
     working = [node for node, api in kitchen.apis.items() if answers(api)]
-    alarm = "document.body.classList.contains('lost') && /Nobody controls the kitchen.*by hand/.test(document.getElementById('fault').textContent)"
+    alarm = "document.body.classList.contains('lost') && /Nobody controls the kitchen.*by hand/.test(document.getElementById('headline').textContent)"
     with contextlib.ExitStack() as stack:
         for node in working[1:]:
             stack.enter_context(kitchen.stopped(node))
         took_s = browser.wait_for("the alarm", alarm, limit_s=30)
-        assert not browser.run("[...document.querySelectorAll('#head .pill')].some(p => p.textContent.includes('normal'))")
+        assert browser.run("document.getElementById('banner').dataset.level") == "alarm"
         for view in ["whole", "wall", "tablet"]:
             browser.run(f"location.hash = '{view}'")
             time.sleep(1)
@@ -156,7 +144,7 @@ def check_silent_devices(browser, kitchen, folder):
     recipe = {key: value for key, value in kitchen.get("/v1/recipes/margherita").items() if key not in ("id", "version")}
     kitchen.put("/v1/recipes/long-window", recipe | {"window_ms": 60_000})
     with kitchen.suspended("brigade device"):
-        took_s = browser.wait_for("the alarm", "/by hand.*no device is responding/.test(document.getElementById('fault').textContent)", limit_s=30)
+        took_s = browser.wait_for("the alarm", "/by hand.*No device is responding/.test(document.getElementById('headline').textContent)", limit_s=30)
         browser.shoot(f"{folder}/silent-devices.png")
     browser.wait_for("the alarm ends", "!document.body.classList.contains('lost')", limit_s=60)
     print(f"all devices were silent: the page showed the alarm after {took_s:.1f} s")
@@ -188,8 +176,8 @@ def check_menu(browser, kitchen, folder):
     kitchen.put("/v1/orders/wishes", {"items": [item], "note": "ring twice", "priority": 100})
     expected = "allergens: fish, gluten, milk · large, anchovies (left half) · “<img src=x>”"
     browser.wait_for("the order can be handed out", f"document.getElementById('ready').textContent.includes('{expected}')", 180)
-    for name, action, value, shown in [("option Anchovies", "for a while", 30, "sold out until"), ("ingredient dough", "delivery", 9_000_000, " left")]:
-        button = f"document.querySelector('#menu [aria-label=\"{name}\"]')"
+    for name, action, value, shown in [("option/anchovies", "for a while", 30, "sold out until"), ("ingredient/dough", "delivery", 9_000_000, " left")]:
+        button = f"document.querySelector('#menu [data-id=\"{name}\"]')"
         browser.wait_for(f"the menu shows {name}", f"{button} !== null")
         browser.run(f"{button}.click()")
         browser.run(f"[...document.querySelectorAll('label.choice')].find(l => l.textContent.includes('{action}')).click()")
@@ -202,9 +190,11 @@ def check_menu(browser, kitchen, folder):
 def check_override(browser, kitchen, folder):
     """Ends another person's hold. The page must show the owner, and ask for a second confirmation."""
     kitchen.ask("/v1/devices/robot4/hold", {"actor": "bob", "reason": "cleaning the gripper"})
-    browser.wait_for("the page shows the owner", "document.getElementById('line').textContent.includes('held by admin: bob')")
+    browser.wait_for("the page knows the hold", "brigade.store.devices.some(d => d.holds[0]?.owner === 'admin: bob')")
+    time.sleep(0.5)
     browser.run("localStorage.setItem('actor', 'bob')")
-    browser.run(press("robot4"))
+    browser.run("document.querySelector('[data-id=robot4] button').click()")
+    assert "held by admin: bob" in browser.run("document.getElementById('dialog').textContent")
     assert browser.run("document.querySelector('[name=actor]').value") == "", "the dialog must not suggest the owner's name"
     browser.run("document.querySelectorAll('#dialog .choice').forEach(l => l.textContent.startsWith('Hold') && l.click())")
     assert "not lock-out/tag-out" in browser.run("document.getElementById('dialog').textContent")
@@ -221,7 +211,7 @@ def check_override(browser, kitchen, folder):
 
 
 def check_update_rate(browser, kitchen, seconds=10):
-    """Holds and resumes a device more than 60 times per second. The page must keep up with the updates."""
+    """Holds and resumes a device more than 60 times per second. Returns true if the page keeps up with the updates."""
     device, stop = kitchen.get("/v1/devices?kind=camera")["items"][0]["id"], time.monotonic() + seconds
     api = next(api for api in kitchen.apis.values() if answers(api))
 
@@ -244,7 +234,7 @@ def check_update_rate(browser, kitchen, seconds=10):
     events, draws = (after[0] - before[0]) / seconds, (after[1] - before[1]) / seconds
     behind.sort()
     print(f"{events:.0f} updates/s: the page drew {draws:.1f} times/s in {after[2]:.1f} ms each; delay: {behind[len(behind) // 2]:.0f} ms median, {behind[-1]:.0f} ms maximum")
-    assert events > UPDATES_PER_S and draws < 11 and behind[len(behind) // 2] < BEHIND_MS_MAX
+    return events > UPDATES_PER_S and draws < 11 and behind[len(behind) // 2] < BEHIND_MS_MAX
 
 
 def answers(api):
@@ -258,7 +248,7 @@ def check_incident(browser, kitchen, folder):
     """Starts all devices a second time, which causes an incident, and decides the incident in the page."""
     twin = kitchen.twin()
     browser.wait_for("the page shows a question", "document.querySelector('.question') !== null", limit_s=60)
-    shoot_all_sizes(browser, folder, "question")
+    design.inspect(browser, folder, "question")
     twin.kill()
     twin.wait()
     browser.size(1024, 768)
@@ -268,9 +258,9 @@ def check_incident(browser, kitchen, folder):
     browser.run("document.querySelector('.question button').click()")
     time.sleep(0.3)
     browser.shoot(f"{folder}/dialog.png")
-    number = browser.run("document.getElementById('dialog-title').textContent.match(/\\d+/)[0]")
+    number = browser.run("document.querySelector('.question').dataset.id")
     browser.run(confirm_dialog("", "I looked"))
-    browser.wait_for("the question disappears", f"!document.body.textContent.includes('question {number},')")
+    browser.wait_for("the question disappears", f"""document.querySelector('.question[data-id="{number}"]') === null""")
     browser.run("location.hash = ''")
     browser.size(1600, 1400)
 
@@ -279,13 +269,12 @@ def check_bad_pizza(browser, kitchen):
     """Reports a pizza as bad. It must be made again, and the reason and the person's name must be recorded."""
     named = "document.querySelector('.chip .name')"
     browser.wait_for("a pizza is in progress", f"{named} !== null")
-    browser.run(f"{named}.click()")
-    bad = browser.run("document.getElementById('dialog-title').textContent.split(' ')[1]")
+    bad = browser.run(f"{named}.click(), {named}.parentNode.dataset.id")
     browser.run(confirm_dialog("", "wrong topping"))
     browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
     word = kitchen.get(f"/v1/pizzas/{bad}")["word"]
     assert word["reason"] == "wrong topping" and word["actor"].endswith("ann"), word
-    browser.wait_for("the page shows the reason", "document.body.textContent.includes('made again: judged bad')")
+    browser.wait_for("the page shows the reason", "document.body.textContent.includes('Made again: judged bad')")
     print(f"pizza {bad} was reported as bad, and made again")
 
 
@@ -295,15 +284,17 @@ def check_order_changes(browser, kitchen, folder):
     def act(button, choice, result):
         browser.wait_for(button, f"document.querySelector('{button}') !== null", 120)
         browser.run(f"document.querySelector('{button}').click()")
-        browser.run(confirm_dialog(choice, "the guest called"))
+        if choice:
+            browser.run(confirm_dialog(choice, "the guest called"))
+        time.sleep(0.6)
         browser.wait_for(result, f"!document.getElementById('dialog').open && {result}")
 
     tomorrow = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime(time.time() + 86_400))
     kitchen.put("/v1/orders/later", {"items": ["funghi"], "ready_at": tomorrow, "display_number": "42", "guest_name": "<b>Zoë</b>"})
     shown = "document.getElementById('later').textContent"
-    act("#later .chip:last-child .edit", "Add diavola", f"/42 · <b>Zoë.*funghi.*diavola/.test({shown})")
-    act("#later .edit", "Replace with a plain marinara", f"/diavola.*marinara/.test({shown})")
-    act("#later .edit", "Cancel this pizza", f"!/diavola|funghi/.test({shown})")
+    act("#later .chip:last-child .edit", "Add Diavola", f"/42 · <b>Zoë.*Funghi.*Diavola/.test({shown})")
+    act("#later .edit", "Replace with a plain Marinara", f"/Diavola.*Marinara/.test({shown})")
+    act("#later .edit", "Cancel this pizza", f"!/Diavola|Funghi/.test({shown})")
     act(".handout", "", "document.querySelector('#undo button') !== null")
     browser.shoot(f"{folder}/order-changes.png")
     act("#undo button", "", "document.querySelector('#undo button') === null")
@@ -333,6 +324,7 @@ def wall(browser, kitchen, folder):
         browser.colours(scheme)
         time.sleep(0.5)
         browser.shoot(f"{folder}/wall-{scheme}.png")
+    browser.run("location.hash = 'whole'")
     browser.size(1600, 1400)
 
 
@@ -425,17 +417,17 @@ def check_keyboard(browser, folder):
     browser.run("document.getElementById('line-title').focus()")
     browser.key("Tab")
     browser.key("Tab")
-    focused = "document.activeElement.getAttribute('aria-label')"
+    focused = "document.activeElement.closest('.device').dataset.id"
     device, draws = browser.run(focused), browser.run("brigade.draws")
     browser.wait_for("the page is redrawn", f"brigade.draws > {draws} + 5")
-    assert browser.run(focused).split(",")[0] == device.split(",")[0]
+    assert browser.run(focused) == device
     browser.shoot(f"{folder}/focus.png")
     browser.key("Enter")
     browser.wait_for("the dialog opens", "document.getElementById('dialog').open")
     browser.shoot(f"{folder}/device-dialog.png")
     browser.key("Escape")
     browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
-    assert browser.run(focused).split(",")[0] == device.split(",")[0]
+    assert browser.run(focused) == device
 
 
 def shoot_lower_half(browser, folder):
@@ -452,32 +444,38 @@ def main(program, folder):
         browser.open(f"{kitchen.apis[1]}/#tablet")
         browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live'")
         check_menu(browser, kitchen, folder)
+        ordering.check_hold_all(browser, kitchen, folder)
+        ordering.check_counter_and_guest(browser, kitchen, folder)
     with Kitchen(program) as kitchen, Browser() as browser:
         check_access(browser, kitchen, folder)
         store_admin_token(browser, kitchen)
         is_quick = loads_quickly(browser, kitchen.apis[kitchen.in_charge()])
         time.sleep(8)
-        shoot_all_sizes(browser, folder, "busy")
+        design.inspect(browser, folder, "busy")
+        design.check_stable_layout(browser)
+        design.check_german(browser, folder)
         check_keyboard(browser, folder)
         check_suspended_replica(browser, kitchen)
         check_failover(browser, kitchen)
-        shoot_all_sizes(browser, folder, "after-failover")
+        design.inspect(browser, folder, "after-failover")
         shoot_lower_half(browser, folder)
         check_alarm(browser, kitchen, folder)
         check_silent_devices(browser, kitchen, folder)
-        check_update_rate(browser, kitchen)
+        keeps_up = check_update_rate(browser, kitchen)
         check_bad_pizza(browser, kitchen)
         wall(browser, kitchen, folder)
         check_order_changes(browser, kitchen, folder)
-        check_person_replaces_robots(kitchen, folder)
-        browser.open(next(api for api in kitchen.apis.values() if answers(api)))
-        browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live' && document.querySelector('.device') !== null")
         check_operator_actions(browser, kitchen)
         check_override(browser, kitchen, folder)
         check_incident(browser, kitchen, folder)
         assert not browser.faults, browser.faults
-        # Check this limit last: a slow machine can exceed it, and this must not hide other failures.
-        assert is_quick, f"first paint must take less than {FIRST_PAINT_MS_MAX} ms, with at most {BYTES_MAX} bytes"
+    # The tablet has no key, so it needs an open kitchen.
+    with Kitchen(program, orders=10, closed=False) as kitchen:
+        check_person_replaces_robots(kitchen, folder)
+    assert not design.findings, design.findings
+    # Check these limits last: a slow machine can exceed them, and this must not hide other failures.
+    assert keeps_up, f"the page must keep up with {UPDATES_PER_S} updates per second"
+    assert is_quick, f"first paint must take less than {FIRST_PAINT_MS_MAX} ms, with at most {BYTES_MAX} bytes"
     print(f"screenshots: {folder}")
 
 
