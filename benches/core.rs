@@ -1,7 +1,8 @@
-//! Measures how many commands per second one core can apply, with 1,000 open pizzas and a new schedule after every entry.
+//! Measures how many commands per second one core can apply. The kitchen has 1,000 open pizzas, and the schedule is recomputed after every
+//! entry.
 //!
 //! Run `cargo bench --bench core`. The simulated devices go through the same states as real ones, only faster, so the mix of reports,
-//! orders and deadlines is realistic. Rows are encoded, as always in `apply`, but not written to disk.
+//! orders and deadlines is realistic. `apply` encodes the rows as usual, but they are not written to disk.
 
 mod line;
 

@@ -186,8 +186,8 @@ async fn unacknowledged_message_is_redelivered() {
         let first = next_message(&mut careful).await;
         careful.publisher.ack_when_room(&first).await.unwrap();
         next_message(&mut careful).await;
-        // The broker processes packets in order, so this round trip ensures that it has seen the acknowledgement above. Without it, the
-        // next connection could take over the session first.
+        // The broker processes packets in order, so this round trip ensures that it has seen the acknowledgement above. Otherwise, the next
+        // connection could take over the session before the acknowledgement is processed.
         careful.publisher.publish_acknowledged(publication("after-the-ack", "")).await.unwrap();
         careful.close(TIMEOUT).await;
         options.subscriptions.clear();

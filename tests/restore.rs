@@ -49,7 +49,7 @@ fn restored_kitchen_controls_devices_and_finishes_orders() {
     let copy = kitchen.dir.path().join("a.backup");
     let taken = output_of(&ctl(&kitchen, &["backup", "--out", path_str(&copy)]));
     assert_eq!((&taken["open_orders"], &taken["archived_orders"]), (&1.into(), &1.into()));
-    // The kitchen keeps running after the backup, so the devices see epochs, orders and instructions that are missing from it.
+    // The kitchen keeps running after the backup, so the devices see epochs, orders and instructions that the backup does not contain.
     assert_eq!(kitchen.post("/v1/kitchen/resume", "{}").status, 200);
     kitchen.order("after");
     ["open", "after"].iter().for_each(|order| kitchen.wait_until_ready(order));
@@ -62,7 +62,7 @@ fn restored_kitchen_controls_devices_and_finishes_orders() {
     start(&mut kitchen);
     assert_eq!(kitchen.get("/v1/orders/after").status, 404, "the order was placed after the backup");
     assert_eq!(kitchen.get("/v1/orders/before").body["status"], "READY");
-    // The backup was taken during a hold, so the restored kitchen is also on hold.
+    // The kitchen was on hold when the backup was taken, so the restored kitchen is also on hold.
     wait_for("a leader to take charge", || (kitchen.post("/v1/kitchen/resume", "{}").status == 200).then_some(()));
     kitchen.wait_until_ready("open");
     kitchen.order("new");

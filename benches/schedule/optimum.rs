@@ -1,11 +1,12 @@
-//! Prints the instances for the solver in benches/optimum, with the kitchen's own makespans, as one JSON object.
+//! Prints the problem instances for the solver in benches/optimum, as a single JSON object. The object also includes the makespan that the
+//! kitchen achieves on each instance.
 
 use brigade::kitchen::Rules;
 use brigade::kitchen::recipe::NMinusOne;
 use brigade::simulate::arrivals::{at_once, reference_menu};
 use brigade::simulate::{Plan, run};
 
-/// Line layouts, each with two pizza counts small enough for the solver.
+/// Problem sizes: each line layout is paired with two pizza counts. The counts are small enough for the solver to handle.
 const SIZES: [(&str, [usize; 2]); 3] = [("1/2/1", [6, 8]), ("2/3/1", [6, 8]), ("2/4/2", [7, 9])];
 /// Seeds for the instances of each size.
 const SEEDS: std::ops::Range<u64> = 0..5;

@@ -7,7 +7,7 @@ use super::line::Bench;
 /// Numbers of before-oven robots, ovens, after-oven robots and cameras.
 const DEVICES: [u8; 4] = [12, 20, 12, 6];
 
-/// Prints the latency of full scheduling passes. An entry triggers one if a before-oven robot is idle.
+/// Prints the latency of full scheduling passes. An entry triggers a full pass if a before-oven robot is idle.
 pub fn measure() {
     println!("Time to apply one entry with a full scheduling pass, for 50 devices, in microseconds");
     println!(

@@ -11,9 +11,10 @@ pub struct Set {
     pub name: String,
     /// Line layout, such as 2/4/2.
     pub line: &'static str,
-    /// Rate of orders of 1 to 4 pizzas, in percent of the line's limit. None orders each recipe once, at the start.
+    /// Rate at which orders arrive, as a percentage of the line's capacity. Each order has 1 to 4 pizzas. If None, one pizza of each recipe
+    /// is ordered at the start of the run.
     pub load_percent: Option<u32>,
-    /// For each instance, the menu.
+    /// The menu of each instance.
     pub instances: Vec<Vec<Recipe>>,
 }
 
@@ -29,7 +30,8 @@ pub fn reference() -> Vec<Set> {
         .collect()
 }
 
-/// Random orders from the built-in menu. A load of 80% shows the spread, and one of 200% shows its cost in output.
+/// Random orders from the built-in menu. The runs at 80% load measure the spread: the time from when an order's first pizza is packed until
+/// its last one is. The runs at 200% load measure how much throughput is lost by keeping the spread low.
 pub fn orders() -> Vec<Set> {
     let set = |line, load| Set {
         name: format!("{line} {load}%"),
@@ -44,8 +46,8 @@ pub fn orders() -> Vec<Set> {
 /// Operations Research 34 (2000): 10 or 15 jobs, and times chosen uniformly at random from 3 to 20 units of ten seconds. Each stage has
 /// three machines, except for one bottleneck stage in layouts a to c.
 ///
-/// The instances in that paper have five or ten stages, but these have the kitchen's three. In addition, transfers take 8 s and occupy both
-/// devices, there is no buffer between stages, and a baked pizza may stay in the oven for at most 25 s.
+/// The paper's instances have five or ten stages, whereas ours have three, like the kitchen. In addition, transfers take 8 s and occupy
+/// both devices, there is no buffer between stages, and a baked pizza may stay in the oven for at most 25 s.
 pub fn shops() -> Vec<Set> {
     let mut sets = Vec::new();
     for jobs in [10, 15] {

@@ -1,4 +1,5 @@
-//! Prints results for each set and policy: as planned, with noise, and with failing robots.
+//! Prints the results for each instance set and scheduling policy under three conditions: exact task durations, noisy task durations, and
+//! robot failures.
 
 use brigade::kitchen::recipe::NMinusOne;
 use brigade::kitchen::{Rules, Settings};
@@ -8,7 +9,7 @@ use brigade::simulate::{Outcome, Plan, run};
 
 use super::sets::Set;
 
-/// Deviations from the planned times.
+/// How a run deviates from the planned task durations.
 #[derive(Clone, Copy)]
 struct Times {
     name: &'static str,
@@ -26,7 +27,8 @@ const ALL_TIMES: [Times; 3] = [
     Times { name: "robots fail", noise_permille: 0, failures: ROBOTS },
 ];
 
-/// Policies to compare, as (rules version, N-1 policy, shelf slots, label). Version 5 is the last one without futures.
+/// Policies to compare, as (rules version, N-1 policy, shelf slots, label). Rules version 5 is the last one in which the scheduler does not
+/// simulate random scenarios.
 const POLICIES: [(Rules, NMinusOne, u8, &str); 5] = [
     (Rules(5), NMinusOne::Off, 0, "v5 off"),
     (Rules(5), NMinusOne::Strict, 0, "v5 strict"),
@@ -71,7 +73,8 @@ pub fn print(title: &str, sets: &[Set]) {
     println!();
 }
 
-/// Returns random orders that amount to 2.4 hours of work, which is 3 hours at a load of 80%.
+/// Returns random orders that would keep the line busy for 2.4 hours at full capacity. `percent` sets the load: at 80%, for example, the
+/// orders arrive over 3 hours.
 fn order_at_load(plan: &Plan, percent: u32, seed: u64) -> Vec<Arrival> {
     let limit = plan.line.steady_rate(&plan.menu).expect("every line in a set can cook").milli_per_hour;
     let pizzas_per_hour = limit as f64 * f64::from(percent) / 100_000.0;
@@ -86,12 +89,12 @@ fn sum(set: &Set, rules: Rules, policy: NMinusOne, shelf: u8, times: Times) -> S
     let mut sum = Sum::default();
     for (seed, menu) in (0..).zip(&set.instances) {
         let mut plan = Plan::new(set.line.parse().expect("every line in a set is valid"), menu.clone());
-        // Accept every order, because the benchmark measures the time until all pizzas are packed.
         plan.arrivals = match set.load_percent {
             Some(percent) => order_at_load(&plan, percent, seed),
             None => at_once(menu, menu.len(), Some(24 * 3_600_000)),
         };
         plan.rules = rules;
+        // Accept every order, because the benchmark measures the time until all pizzas are packed.
         plan.settings = Settings {
             n_minus_one: policy,
             open_pizzas_max: 100_000,

@@ -11,13 +11,14 @@ use crate::backend::Options;
 use crate::config::environment::read_settings;
 use crate::config::error::{self, Error};
 
-/// Reads the file and the environment variables. `Options::faults` checks the ranges later, after the command-line arguments have been applied.
+/// Reads the file and the environment variables. Does not check that values are in range: `Options::faults` does that later, after the
+/// command-line arguments have been applied.
 pub fn read(path: Option<&Path>) -> Result<Options, Error> {
     let text = path.map(std::fs::read_to_string).transpose();
     let shown = path.unwrap_or(Path::new("the environment"));
     let text = text.map_err(|source| Error::File { path: shown.to_owned(), source })?.unwrap_or_default();
     toml::from_str::<toml::Table>(&text).map_err(|why| error::syntax(shown, &text, &why))?;
-    // BRIGADE_BACKEND__URL belongs to the controller's configuration.
+    // Ignore variables such as BRIGADE_BACKEND__URL (two underscores), which belong to the controller's configuration.
     let environment = read_settings("BRIGADE_BACKEND_").filter(|key| !key.starts_with("_")).split("__");
     let figment = Figment::from(Serialized::defaults(Options::default())).merge(Toml::string(&text)).merge(environment);
     figment.extract().map_err(|why: figment::Error| error::form(shown, &why))

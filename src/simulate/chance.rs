@@ -40,7 +40,7 @@ impl Chance {
         (-(1.0 - self.unit()).ln() * mean_ms as f64).round() as Millis
     }
 
-    /// Returns `ms` with uniform jitter of up to `permille` thousandths in either direction.
+    /// Returns `ms` plus uniform random jitter. The jitter is at most `permille` / 1000 of `ms`, in either direction.
     pub fn about(&mut self, ms: Millis, permille: u64) -> Millis {
         if permille == 0 {
             return ms;

@@ -1,5 +1,5 @@
-//! Model of a device: it accepts instructions, holds items on its lanes, and reports its state. It has no protocol session: every
-//! instruction arrives exactly once.
+//! Model of a device that accepts instructions, holds items on its lanes, and reports its state. The protocol session is not modelled:
+//! every instruction arrives exactly once.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::kitchen::{
     InstructionId, Lane, Millis, Mode, Report, Task, TaskReport, TaskState,
 };
 
-/// Typical duration of an action, as stated in the device's facts.
+/// Typical duration of an action, as advertised by the device.
 const TYPICAL_MS: Millis = 200;
 
 /// A task on the device, with its progress.
@@ -77,7 +77,7 @@ impl Machine {
         self.record_result(instruction, CommandResult::Done);
     }
 
-    /// Cancels a task if possible. Once started, a load, an unload, a discard or a bake on a belt runs to completion.
+    /// Cancels a task if possible. Loads, unloads, discards and conveyor bakes can't be cancelled once they have started.
     pub fn cancel(&mut self, instruction: InstructionId, attempt: AttemptId) {
         if let Some(work) = self.tasks.get_mut(&attempt) {
             let moves = matches!(work.task.action, Action::Load | Action::Unload | Action::Discard)
@@ -112,7 +112,7 @@ impl Machine {
         self.tasks.values().filter(may).map(|d| d.task.attempt).collect()
     }
 
-    /// Restarts the device after a failure. It gets a new boot ID, and is empty because a person has cleared it.
+    /// Restarts the device after a failure. It comes back with a new boot ID and empty lanes, as if a person had cleared it.
     pub fn restart(&mut self) {
         self.boot += 1;
         self.rev = 0;

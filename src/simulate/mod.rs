@@ -1,8 +1,8 @@
-//! Simulation for planning a kitchen: the real state machine and scheduler, with simulated devices and in virtual time.
+//! Simulation for planning a kitchen. It runs the real state machine and scheduler against simulated devices, in virtual time.
 //!
-//! `Plan` describes the line, the menu, the orders and the failures; `run` simulates it and returns the outcome. There is one replica,
-//! which never fails, and the devices obey immediately. `tools/simulation` also simulates consensus, brokers and clocks. The same plan and
-//! seed always give the same result.
+//! `Plan` describes the line, the menu, the orders and the failures; `run` simulates it and returns the outcome. There is a single replica,
+//! which never fails, and devices act on instructions immediately. To simulate consensus, brokers and clocks as well, use
+//! `tools/simulation`. The same plan and seed always give the same result.
 
 pub mod arrivals;
 pub mod batch;

@@ -17,7 +17,7 @@ use super::time_of_day;
 
 pub use comparison::draw_comparison;
 
-/// Space to the left of the charts, for names.
+/// Left margin of the charts, used for labels.
 const LEFT: f64 = 170.0;
 /// Space to the right of the charts.
 const RIGHT: f64 = 24.0;
@@ -27,7 +27,7 @@ const TOP: f64 = 64.0;
 const ROW: f64 = 18.0;
 /// Height of the time axis labels below each chart.
 const AXIS: f64 = 44.0;
-/// Height of the lower chart, which shows when orders were ready.
+/// Height of the lower chart, which shows the times at which orders became ready.
 const READY: f64 = 180.0;
 
 /// Kinds of work, with their colours.
@@ -52,8 +52,8 @@ struct Scale {
 }
 
 impl Scale {
-    /// Returns the scale for a run. A minute is at least 9 pixels wide, so that a transfer of 8 s is visible. Only very long runs are drawn
-    /// narrower, because viewers can't show pages much wider than 24,000 pixels.
+    /// Returns the scale for a run. A minute is normally at least 9 pixels wide, so that an 8 s transfer is visible. Very long runs use a
+    /// smaller scale, because image viewers can't display images much wider than 24,000 pixels.
     fn of(outcome: &Outcome) -> Self {
         let ends = outcome.spans.iter().map(|s| s.until).chain(outcome.order_results.iter().filter_map(|o| o.ready_at));
         let until = ends.max().unwrap_or(0).max(60_000);
@@ -78,7 +78,7 @@ pub fn svg(title: &str, plan: &Plan, outcome: &Outcome) -> String {
     draw_timeline(title, None, plan, outcome)
 }
 
-/// Draws a run. If `start_ms` gives the time of day of its start, the axes show times of day.
+/// Draws a run. If `start_ms` is set, it gives the run's start as a time of day, and the axes are labelled with times of day.
 pub fn draw_timeline(title: &str, start_ms: Option<Millis>, plan: &Plan, outcome: &Outcome) -> String {
     let scale = Scale::of(outcome);
     let rows = chart::rows(plan);
@@ -152,7 +152,7 @@ fn escaped(text: &str) -> String {
             '>' => safe += "&gt;",
             '"' => safe += "&quot;",
             '\'' => safe += "&#39;",
-            // XML does not allow most control characters, not even escaped.
+            // XML forbids most control characters, even when escaped.
             c if c.is_control() => safe.push(' '),
             c => safe.push(c),
         }

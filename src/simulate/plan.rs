@@ -11,7 +11,7 @@ pub struct LinePlan {
     pub ovens: u32,
     /// Slots in each oven.
     pub slots_per_oven: u32,
-    /// Belt of each oven, if the ovens are conveyors.
+    /// Belt parameters, if the ovens are conveyors.
     pub conveyor: Option<Conveyor>,
     /// Number of after-oven robots.
     pub after: u32,
@@ -25,8 +25,9 @@ impl LinePlan {
         let Some(belt) = self.conveyor else {
             return limit::steady_rate(&pizzas.iter().collect(), line(self.ovens * self.slots_per_oven));
         };
-        // Model the conveyor's entry as one slot that is occupied for the spacing plus one transfer. The formula adds two transfers, so
-        // subtract one here.
+        // Model the conveyor's entry as a single oven slot. Each pizza occupies that slot for `spacing_ms` plus one transfer time.
+        // `limit::steady_rate` assumes that a slot is occupied for the baking time plus two transfer times, so set the baking time to
+        // `spacing_ms` minus one transfer time.
         let at_entry = |r: &Recipe| Recipe { bake_ms: belt.spacing_ms.saturating_sub(r.transfer_ms), ..r.clone() };
         let pizzas: Vec<Recipe> = pizzas.iter().map(at_entry).collect();
         limit::steady_rate(&pizzas.iter().collect(), line(self.ovens))
@@ -156,9 +157,9 @@ pub struct Plan {
     pub settings: Settings,
     /// Maximum deviation of an action's duration from the planned duration, in thousandths.
     pub noise_permille: u64,
-    /// If true, a timer ends each bake, so that noise affects only robots and cameras.
+    /// If true, every bake is ended by a timer. Noise then affects only robots and cameras.
     pub has_timed_bakes: bool,
-    /// Rules version of the kitchen. An older version serves as a baseline.
+    /// Rules version of the kitchen. An older version can be used as a baseline.
     pub rules: Rules,
     /// One-way latency between the controller and a device.
     pub link_ms: Millis,
@@ -169,7 +170,8 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Creates a plan without orders, noise or failures. On conveyors, every recipe bakes for the belt's travel time.
+    /// Creates a plan without orders, noise or failures. If the ovens are conveyors, each recipe's baking time is set to the belt's travel
+    /// time.
     pub fn new(line: LinePlan, mut menu: Vec<Recipe>) -> Self {
         if let Some(belt) = line.conveyor {
             menu.iter_mut().for_each(|recipe| recipe.bake_ms = belt.travel_ms);

@@ -16,7 +16,7 @@ pub fn parse(text: &str) -> Result<Millis, String> {
     }
 }
 
-/// Formats a time as `19:00`. Times after midnight start again at `00:00`.
+/// Formats a time as `19:00`. Times past midnight wrap around to `00:00`.
 pub fn format(at: Millis) -> String {
     format!("{:02}:{:02}", at % DAY_MS / 3_600_000, at / 60_000 % 60)
 }

@@ -43,7 +43,7 @@ fn leader_cut_off_from_peers_is_replaced_and_ignored() {
     kitchen.finish_and_verify(&[Need::Cut, Need::Failover, Need::StaleCommand]);
 }
 
-/// Row 27 of the failure catalogue, in one direction: the leader receives messages, but its own messages do not arrive. Proxies keep the
+/// A one-way variant of row 27 of the failure catalogue: the leader receives messages, but its own messages do not arrive. Proxies keep the
 /// connections open.
 #[test]
 fn leader_that_cannot_send_is_replaced() {
@@ -86,7 +86,8 @@ fn devices_fail_over_when_controllers_cannot_reach_broker() {
         its.map(|(_, f)| f.t_ms).find(|t_ms| *t_ms > at + 1_000)
     };
     kitchen.wait_until("the devices have had time to switch", |_| brigade::clock::boottime_ms() > at + 3_000);
-    // The scheduler may have no task for a device, so cause an instruction with a brief hold.
+    // A device may have received no instructions simply because the scheduler has no task for it. To force an instruction, briefly put each
+    // of these devices on hold.
     let history = kitchen.history();
     for device in devices.iter().filter(|device| find_instruction(&history, device).is_none()) {
         for path in ["hold", "resume"].map(|action| format!("/v1/devices/{device}/{action}")) {
@@ -103,14 +104,15 @@ fn devices_fail_over_when_controllers_cannot_reach_broker() {
     kitchen.finish_and_verify(&[Need::Cut]);
 }
 
-/// Row 21 of the failure catalogue, with a silent failure: the link is cut only from the broker to the devices, and neither side gets an error.
+/// A silent variant of row 21 of the failure catalogue: only traffic from the broker to the devices is blocked, and neither side gets an
+/// error.
 #[test]
 fn partitioned_devices_do_not_start_tasks_without_lease() {
     let kitchen = TestKitchen::with_orders(&Plan { wiring: Wiring::Proxied, ..plan() }, 2);
     kitchen.wait_until_baking();
     let at = kitchen.cut(&[(Party::Broker(1), Party::Devices)]);
     kitchen.wait_until("the devices have received no lease for 3.5 s", |d| {
-        // The proxy buffers all messages while the link is cut, so any buffered leases are expired on arrival.
+        // The proxy buffers all messages while the link is cut. Keep the link cut until every buffered lease has expired.
         let history = d.history();
         let quiet = history.devices().filter(|(_, f)| f.event == "leased").map(|(_, f)| f.t_ms).max().unwrap_or(0);
         brigade::clock::boottime_ms() > quiet.max(at) + 3_500

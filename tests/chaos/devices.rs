@@ -2,8 +2,8 @@
 
 use crate::harness::{Plan, TestKitchen, line_with};
 
-/// Rows 1, 15, 17 and 30 of the failure catalogue: robots and ovens get stuck, refuse work or are slow, but at least one device of each kind
-/// works. The cameras report UNSURE for 30% of their inspections. Some reports are duplicated or lost.
+/// Rows 1, 15, 17 and 30 of the failure catalogue: robots and ovens get stuck, refuse work or are slow, but at least one device of each
+/// kind is healthy. The cameras report UNSURE for 30% of their inspections. Some reports are duplicated or lost.
 #[test]
 fn kitchen_with_faulty_devices_delivers_every_order_once() {
     let line = line_with(&[

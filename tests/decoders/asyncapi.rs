@@ -1,7 +1,7 @@
 //! Checks that docs/devices/asyncapi.json matches the code: topics, quality of service, retained messages, size limits and payloads.
 //!
 //! To compare the schemas with the decoders, the tests change or remove each field of every golden message in turn. The schema and the
-//! decoder must agree on whether the result is valid, because firmware developers may rely on either.
+//! decoder must agree on whether the modified message is valid, because firmware developers may rely on either of them.
 
 use std::collections::BTreeSet;
 
@@ -93,11 +93,11 @@ fn examples_are_valid_and_match_golden_messages() {
 
 /// Returns true for fields where the schema is stricter than the decoder.
 fn is_checked_only_by_schema(pointer: &str) -> bool {
-    // Measurements are only displayed, so a value that is out of range does no harm.
+    // Measurements are only used for display, so an out-of-range value is harmless.
     pointer.starts_with("/telem") || ["/conf", "/pct", "/temp_dc"].iter().any(|end| pointer.ends_with(end))
 }
 
-/// Collects a JSON pointer to every field of a value.
+/// Collects the JSON pointers of all fields in a value.
 fn pointers(value: &Value, at: &str, found: &mut Vec<String>) {
     let mut inside = |name: &str, value: &Value| {
         let at = format!("{at}/{name}");

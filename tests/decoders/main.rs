@@ -1,10 +1,12 @@
-//! Passes arbitrary and damaged input to every decoder. Decoders must not panic, hang, or allocate much more memory than the size of the input,
-//! and their errors must be clear. Encoding a decoded value and decoding it again must yield the same value.
+//! Passes arbitrary and corrupted input to every decoder. Decoders must not panic or hang, and their errors must be clear. They also must
+//! not allocate much more memory than the size of the input. Encoding a decoded value and decoding it again must yield the same value.
 //!
-//! This suite covers MQTT payloads and topics, configuration and line files, the kitchen's rows, and the devices' record. Private decoders are
-//! tested in their own crates, with the same mutations: Raft messages, log entries and snapshot files in `crates/replica/src/decoders.rs`,
-//! HTTP bodies and queries in `crates/controller/src/http/decoders.rs`. To run these tests: `cargo test --package brigade-replica --package
-//! brigade-controller decoders`. tests/http/fuzz.rs sends complete requests.
+//! This suite covers MQTT payloads and topics, configuration and line files, the kitchen's rows, and the devices' record.
+//! tests/http/fuzz.rs tests complete HTTP requests.
+//!
+//! Private decoders are tested in their own crates, with the same mutations. `crates/replica/src/decoders.rs` covers Raft messages, log
+//! entries and snapshot files. `crates/controller/src/http/decoders.rs` covers HTTP bodies and queries. To run these tests:
+//! `cargo test --package brigade-replica --package brigade-controller decoders`.
 
 mod asyncapi;
 mod files;

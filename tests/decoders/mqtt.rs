@@ -14,12 +14,12 @@ use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
 const LEAVES: [Leaf; 9] =
     [Leaf::Conn, Leaf::Facts, Leaf::State, Leaf::Hb, Leaf::Obs, Leaf::Lease, Leaf::Cmd, Leaf::AllCmd, Leaf::Leader];
 
-/// Returns all golden messages with their topic leaves.
+/// Returns all golden messages, each with the last segment (`Leaf`) of its topic.
 fn golden() -> Vec<(Leaf, Vec<u8>)> {
     golden_by_name().into_values().collect()
 }
 
-/// Returns all golden messages by file name. The file name determines the topic leaf.
+/// Returns all golden messages, keyed by file name. The file name determines the last segment (`Leaf`) of the topic.
 pub fn golden_by_name() -> BTreeMap<String, (Leaf, Vec<u8>)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/protocol");
     let read = |entry: std::io::Result<std::fs::DirEntry>| {
@@ -76,7 +76,7 @@ proptest! {
                 survives(&bytes, decode, Message::encode)?;
             }
         }
-        // The ID of a refused instruction is read even if the payload is invalid.
+        // Devices extract the instruction ID even from an invalid payload, in order to refuse the instruction. That must not panic either.
         let _ = instruction_id_of(&bytes);
     }
 

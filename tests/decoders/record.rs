@@ -1,4 +1,5 @@
-//! Tests the decoders for the devices' record of physical facts, and for the facts that third-party robots report to the simulated world.
+//! Tests two decoders. One reads the log of physical events that the devices write. The other reads the physical events that third-party
+//! robots report to the simulated world.
 
 use brigade::cli::local::record::Record;
 use brigade::device::sim::ForeignFact;

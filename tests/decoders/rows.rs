@@ -1,5 +1,5 @@
-//! Tests the decoder for a kitchen's rows, as stored in RocksDB and in snapshots. Loading a damaged row must either fail with an error that
-//! contains its key, or yield a kitchen whose rows can be loaded again.
+//! Tests the decoder for a kitchen's rows, as stored in RocksDB and in snapshots. If loading a damaged row fails, the error must contain
+//! the row's key. If it succeeds, it must be possible to save the resulting kitchen as rows and load it again.
 
 use std::sync::LazyLock;
 
@@ -32,14 +32,14 @@ fn facts(kind: DeviceKind) -> Facts {
     }
 }
 
-/// Returns an idle device's report, with the epoch started by the first log entry.
+/// Returns a report from an idle device. The report uses the epoch that the first log entry establishes.
 fn report() -> Report {
     let state = br#"{"v":1,"boot":"0000000000000007","rev":1,"mode":"AUTOMATIC","cond":"IDLE","estop":false,
         "fence":{"epoch":1099511627777},"holds":[],"tasks":[],"cmds":[],"errors":[]}"#;
     decode::<State>(state).expect("the state is valid").to_report().report
 }
 
-/// Kitchen rows produced by a few log entries, chosen to populate as many tables as possible.
+/// Kitchen rows produced by a few log entries. The entries are chosen to populate as many tables as possible.
 static KITCHEN: LazyLock<Vec<Row>> = LazyLock::new(|| {
     let mut commands =
         vec![Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() }];

@@ -1,4 +1,4 @@
-//! Tests `brigade robot` with the files from the enrolment: over TLS, with keys and signatures.
+//! Tests `brigade robot` with the files created by enrolment, using TLS, keys and signatures.
 
 use super::{BrokerKind, Site, wait_for};
 

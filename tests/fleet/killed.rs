@@ -1,4 +1,4 @@
-//! Kills a backend process (SIGKILL) under load. After a restart, every order that it acknowledged must still exist.
+//! Kills a backend process (SIGKILL) under load. After a restart, every order that the backend acknowledged must still exist.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};

@@ -1,5 +1,5 @@
-//! Tests the OpenAPI document: it must match the golden file, list exactly the API's routes, and cover every response in these tests.
-//! `support::send` calls `check_answer` for each response.
+//! Tests the OpenAPI document. It must match the golden file, and list exactly the routes that the API serves. Every response in this test
+//! suite must also conform to it: `support::send` calls `check_answer` for each response.
 
 #[path = "../support/described.rs"]
 mod described;

@@ -1,4 +1,5 @@
-//! Tests what each role can change: sends a valid request to every route, and compares the kitchen's resources before and after.
+//! Tests which resources each role can change. The tests send a valid request to every route, and compare the kitchen's resources before
+//! and after the requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +24,7 @@ const RESOURCES: [(&str, &str); 5] = [
     ("tokens", "/v1/tokens"),
 ];
 
-/// Returns a message from the main backend that contains an order and a changed setting.
+/// Returns a message from the main backend. The message assigns an order and changes a setting.
 fn exchange(role: Role) -> Value {
     let order = json!({ "order": format!("for-{role}"), "assignment": 1, "items": ["margherita"], "priority": 0, "promise_ms": 60_000 });
     let configuration = json!({ "version": 1, "recipes": {}, "settings": { "promise_ms": 7_000_000 } });

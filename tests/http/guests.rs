@@ -1,4 +1,4 @@
-//! Tests guest links: a link shows one order, and gives no other access.
+//! Tests guest links: a link shows a single order, and grants no other access.
 
 use reqwest::StatusCode;
 use serde_json::json;

@@ -1,4 +1,5 @@
-//! Tests reporting bad pizzas over HTTP and on the command line. The kitchen has three devices, which only report that they are idle.
+//! Tests reporting bad pizzas over HTTP and on the command line. The kitchen has three devices, which do nothing but report that they are
+//! idle.
 
 use brigade::kitchen::device::actions_of;
 use brigade::kitchen::{ActionFact, Command, Condition, DeviceId, DeviceKind, Facts, Mode, Report};
@@ -25,7 +26,7 @@ pub fn facts(kind: DeviceKind) -> Facts {
     }
 }
 
-/// Puts the node in charge, and registers a before-oven robot, an oven and an after-oven robot.
+/// Makes the node take charge, and registers a before-oven robot, an oven and an after-oven robot.
 pub async fn announce_devices(node: &RaftNode) {
     let (epoch, _) = node.take_charge(1).await.unwrap();
     let propose = async |command| drop(node.propose(command, Some(epoch)).await.unwrap());
@@ -51,7 +52,7 @@ pub async fn announce_devices(node: &RaftNode) {
     }
 }
 
-/// Places an order with one pizza, and checks that it is being prepared. Returns the pizza's path.
+/// Places an order for one pizza, and checks that the pizza is being prepared. Returns the pizza's URL path.
 async fn start_pizza(kitchen: &Kitchen) -> String {
     let order = kitchen.order("a").await;
     assert_eq!(order["pizzas"][0]["state"], "PREPPING", "{order}");
@@ -77,7 +78,8 @@ async fn pizza_reported_as_bad_is_remade_once() {
     let order = kitchen.get("/v1/orders/a").await.expect(StatusCode::OK);
     assert_eq!((&order["status"], &order["pizzas"][0]["id"]), (&json!("IN_PROGRESS"), &remade["id"]));
     assert_eq!(order["discarded"].as_array().unwrap().len(), 1);
-    // The replacement can't be remade yet. It is still waiting for the robot to confirm that work on the bad pizza has stopped.
+    // The replacement pizza can't be remade, because it has not been started yet. It stays queued until the robot confirms that it has
+    // stopped working on the bad pizza.
     let waiting = kitchen.post(&format!("/v1/pizzas/{}/remake", remade["id"].as_str().unwrap()), report("too")).await;
     assert_eq!(waiting.problem(409, "nothing-to-remake")["state"], "QUEUED");
 }

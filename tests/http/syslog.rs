@@ -15,7 +15,7 @@ async fn accept(server: &TcpListener) -> TcpStream {
     tokio::time::timeout(Duration::from_secs(30), server.accept()).await.expect("the leader connects").unwrap().0
 }
 
-/// Reads one connection to its end, and returns the numbers of its records.
+/// Reads from one connection until it is closed, and returns the numbers of the records received.
 async fn receive(server: &TcpListener) -> Vec<u64> {
     let (mut text, mut numbers) = (String::new(), Vec::new());
     accept(server).await.read_to_string(&mut text).await.unwrap();
@@ -34,7 +34,7 @@ async fn receive(server: &TcpListener) -> Vec<u64> {
 async fn delivery_resumes_after_server_outage_and_failover() {
     let mut kitchen = Kitchen::without_menu(3).await;
     let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    // These records are in different sections.
+    // Generate records in more than one section of the audit log.
     for action in ["drain", "drain", "undrain"] {
         kitchen.post(&format!("/v1/kitchen/{action}"), json!({ "actor": "jürgen" })).await.expect(StatusCode::OK);
     }

@@ -1,4 +1,4 @@
-//! Tests that the API refuses control characters, and that `brigade ctl` escapes those from devices and old records.
+//! Tests that the API rejects control characters, and that `brigade ctl` escapes any that come from devices or old records.
 
 use brigade::kitchen::{AuditContext, Command, DeviceKind, Epoch, Facts};
 use reqwest::StatusCode;

@@ -1,4 +1,4 @@
-//! Tests that configuration errors and file modes reveal no secrets.
+//! Tests that secrets do not leak through configuration errors or file permissions.
 
 use std::os::unix::fs::PermissionsExt;
 

@@ -1,16 +1,17 @@
-//! Computes the content of a disk after a power cut, from the journal that powerloss.c writes. This module reads no files and uses no random
-//! numbers.
+//! Computes the contents of a disk after a power cut, based on the journal that powerloss.c writes. This module does not read files or use
+//! random numbers.
 //!
-//! A file's content is durable up to the size at its last sync. A name change (create, rename or unlink) is durable once its directory has been
-//! synced. Name changes after the last sync reach the disk in order, because the model assumes a journalling file system. Any number of them
-//! may be lost. If a file is truncated, the removed data is lost immediately, which is the worst case.
+//! A file's contents are durable up to the size that the file had when it was last synced. A name change (create, rename or unlink) is
+//! durable once its directory has been synced. The model assumes a journalling file system, so name changes after the last sync reach the
+//! disk in order. Any number of these changes may be lost. If a file is truncated, the model assumes the worst case: the removed data is
+//! lost immediately.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A file that survives the power cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeptFile {
-    /// Inode number, which is also the name of the file in the vault.
+    /// Inode number. It is also the name of the file's hard link in the vault directory (see `SimulatedDisk::new`).
     pub ino: u64,
     /// Number of bytes guaranteed to be on disk.
     pub synced: u64,
@@ -35,7 +36,7 @@ pub struct Disk {
     pending: Vec<Change>,
 }
 
-/// Returns the directory of a path relative to the root. The root itself is "".
+/// Returns the parent directory of a path, relative to the root. The root itself is "".
 fn directory(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(directory, _)| directory)
 }
@@ -118,7 +119,7 @@ impl Disk {
         }
     }
 
-    /// Returns the number of name changes that may be lost.
+    /// Returns the number of pending name changes, which a power cut may undo.
     pub fn changes_pending(&self) -> usize {
         self.pending.len()
     }

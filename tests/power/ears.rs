@@ -8,7 +8,7 @@ use brigade::mqtt::{Client, Event, Message, Options, Qos};
 use brigade::protocol::{DeviceId, Epoch, Heartbeat, Leaf, Lease, Topic, decode};
 use tokio::runtime::Runtime;
 
-/// Pause before reconnecting to a broker.
+/// Time to wait before reconnecting to a broker.
 const RECONNECT_DELAY: Duration = Duration::from_millis(50);
 
 /// Identifies a heartbeat: device, boot ID and sequence number.
@@ -27,7 +27,7 @@ impl Recorded {
         self.leases.iter().filter(|(_, under)| *under == epoch).count()
     }
 
-    /// Returns the heartbeats that arrived after `moment` and were granted a lease in the given epoch.
+    /// Returns the heartbeats that arrived after `moment` and still received a lease from the given epoch.
     pub fn late_leases_with(&self, epoch: Epoch, moment: Instant) -> Vec<&Beat> {
         let is_late = |beat: &Beat| self.beats.get(beat).is_some_and(|at| *at > moment);
         self.leases.iter().filter(|(beat, under)| *under == epoch && is_late(beat)).map(|(beat, _)| beat).collect()

@@ -1,7 +1,7 @@
-//! Simulates the effect of a power cut on a directory: replaces it with the content that would have survived.
+//! Simulates a power cut by replacing a directory's contents with the data that would have survived.
 //!
 //! The seed determines whether unsynced data is lost, truncated, partly zeroed or intact. `SimulatedDisk::new` marks the directory's
-//! initial files as durable, and each cut does the same for the surviving files.
+//! initial files as durable, and each power cut does the same for the surviving files.
 
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -18,9 +18,10 @@ use super::disk::Disk;
 pub enum Tail {
     /// All unsynced data is lost.
     Gone,
-    /// Unsynced data is zeroed from some offset, as if the file's new size had reached the disk but its content had not.
+    /// Unsynced data is replaced with zeros from a certain offset onwards, as if the file's new size had reached the disk but its content
+    /// had not.
     Zeros,
-    /// Chosen per file: lost, truncated, partly zeroed or intact.
+    /// The effect is chosen separately for each file: its unsynced data is lost, truncated, partly zeroed or intact.
     Any,
 }
 
@@ -31,7 +32,7 @@ pub struct Lost {
     pub bytes: u64,
     /// Number of bytes that were replaced with zeros.
     pub zeros: u64,
-    /// Number of lost name changes.
+    /// Number of directory changes (file creations, renames and deletions) that were lost.
     pub names: usize,
 }
 
@@ -52,8 +53,8 @@ pub struct SimulatedDisk {
 }
 
 impl SimulatedDisk {
-    /// Records a directory's current content as durable. Creates the vault (hard links to all files) and the journal (all changes) next to the
-    /// directory.
+    /// Treats the directory's current contents as durable. Also creates a vault and a journal next to the directory. The vault holds a hard
+    /// link to every file, and the journal records every change.
     pub fn new(root: PathBuf) -> Self {
         let beside = |suffix: &str| PathBuf::from(format!("{}.{suffix}", root.display()));
         let disk = Self { vault: beside("vault"), journal: beside("journal"), root };

@@ -1,4 +1,4 @@
-//! Places orders continuously, records the acknowledged ones, and checks that no replica loses any.
+//! Places orders continuously, records which ones were acknowledged, and checks that no replica loses an acknowledged order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -55,7 +55,7 @@ impl Load {
                     let order = http.put(format!("{url}/{id}")).json(&json!({ "items": ["margherita"] }));
                     match order.send().await {
                         Ok(answer) if answer.status().is_success() => drop(ledger.ids().insert(id)),
-                        // The order was not acknowledged, so it may be lost.
+                        // The order was not acknowledged, so losing it is acceptable.
                         _ => tokio::time::sleep(std::time::Duration::from_millis(5)).await,
                     }
                 }
@@ -78,7 +78,7 @@ pub fn wait_for_orders(ledger: &Ledger, count: usize) {
     wait_for(&format!("{count} acknowledged orders"), || (ledger.len() >= count).then_some(()));
 }
 
-/// Returns the number, status and items of every order on a node, by ID. Returns None if the node does not respond.
+/// Returns each order's number, status and items as seen by one node, keyed by order ID. Returns None if the node does not respond.
 pub fn orders_at(kitchen: &Kitchen, id: u64) -> Option<BTreeMap<String, Value>> {
     let (mut orders, mut cursor) = (BTreeMap::new(), String::new());
     loop {

@@ -1,5 +1,5 @@
-//! Tests real controllers with full disks, damaged or outdated files, data lost in a power cut, and clocks that jump. Clients record every
-//! acknowledged order. At the end, every replica must have all of them.
+//! Tests real controllers under full disks, damaged or outdated files, power cuts and clock jumps. Clients record every acknowledged order,
+//! and every replica must have all of those orders at the end.
 //!
 //! `make power ROUNDS=100 SEED=7` runs more power cuts.
 

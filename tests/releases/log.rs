@@ -43,12 +43,13 @@ fn hash(kitchen: &Kitchen, archive: &InMemory) -> String {
     format!("{:x}", hasher.finalize())
 }
 
-/// Applies the entries. Returns an `INDEX HASH` line at intervals of `every` entries, and one for the last entry.
+/// Applies the entries, and hashes the state at intervals of `every` entries and after the last entry. Returns one `INDEX HASH` line per
+/// hash.
 fn states(entries: &[Vec<u8>], every: usize) -> Vec<String> {
     let (mut kitchen, mut archive, mut lines) = (Kitchen::default(), InMemory::default(), Vec::new());
     for (n, bytes) in entries.iter().enumerate() {
         let entry: Entry = decode(bytes).unwrap_or_else(|why| panic!("entry {n} can't be read: {why}"));
-        // The indexes start at 1, because entry 0 of a real log belongs to Raft.
+        // Start at index 1, because Raft itself uses entry 0 of a real log.
         let applied = kitchen.apply(n as u64 + 1, &entry, &archive);
         rows::write(&mut archive, &applied.archive);
         if (n + 1) % every == 0 || n + 1 == entries.len() {

@@ -1,4 +1,5 @@
-//! A machine that completes each motion even if its client is gone, and needs time to brake. It counts overlapping motions.
+//! A simulated robot arm that counts overlapping motions. The arm needs time to brake, and it completes each motion even if its client has
+//! disconnected.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
@@ -39,7 +40,7 @@ impl Arm {
         Instant::now() < self.read_record().moves_until
     }
 
-    /// Returns the line in a `[[device]]` table that connects the adapter to this arm.
+    /// Returns the line of TOML that connects the adapter to this arm. The line belongs in a `[[device]]` table.
     pub fn describe_form(&self, form: &str) -> String {
         let bridge = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/robot/bridge.py");
         match form {
@@ -66,7 +67,7 @@ fn move_arm(record: &Mutex<Record>, request: &Value, mut stream: TcpStream) {
     });
 }
 
-/// Passes the body of each POST to `handle`, in the order of arrival. Returns the server's address.
+/// Starts an HTTP server, and returns its address. The server passes the body of each POST to `handle`, in order of arrival.
 pub fn serve_http(handle: impl Fn(Value, TcpStream) + Send + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();

@@ -8,7 +8,7 @@ use brigade::protocol::{Action, Mode, Op, State, TaskLine, TaskStart};
 use crate::process::{Process, brigade};
 use crate::session_controller::{Controller, task};
 
-/// The start of a table for the device `arm`.
+/// The first lines of the TOML table for the device `arm`.
 pub const ROBOT: &str = "[[device]]\nid = 'arm'\nkind = 'robot.before_oven'\n";
 
 pub struct Rig {
@@ -18,7 +18,8 @@ pub struct Rig {
 }
 
 impl Rig {
-    /// Starts an adapter for the `devices`. Their commands can run `script` as `sh machine.sh`.
+    /// Starts an adapter for the devices configured in `devices`. `script` is saved to a file, which the devices' commands can run with
+    /// `sh machine.sh`.
     pub fn start(devices: &str, script: &str) -> Self {
         let broker = Broker::start(Options::loopback()).unwrap();
         let mut rig = Self { process: None, broker, dir: tempfile::tempdir().unwrap() };
@@ -70,7 +71,8 @@ impl Controller {
         self.until("a matching state", |c| c.states.get(device).filter(|state| matches(state)).cloned()).await
     }
 
-    /// Also waits for a lease. A device without one may be reconnecting, and this controller sends each instruction only once.
+    /// Waits until the device is ready and has a lease. A device without a lease may be reconnecting, and could miss an instruction. This
+    /// controller never resends instructions, so the device would never receive it.
     pub async fn wait_until_ready(&mut self, device: &str) -> State {
         self.wait_for_state(device, |state| {
             state.fence.epoch.0 > 0 && state.mode == Mode::Automatic && state.errors.is_empty()
@@ -78,7 +80,7 @@ impl Controller {
         .await
     }
 
-    /// Runs a task to its end, and acknowledges it.
+    /// Runs a task to completion, and acknowledges it.
     pub async fn run_task(&mut self, device: &str, task: TaskStart) -> TaskLine {
         self.wait_until_ready(device).await;
         self.start(device, task.clone());

@@ -1,4 +1,4 @@
-//! Tests events in the life of a real site, with real processes.
+//! Tests operational scenarios at a site, using real processes.
 
 #[path = "../support/process.rs"]
 mod process;
@@ -18,7 +18,7 @@ impl Kitchen {
         ended.stdout
     }
 
-    /// Starts a device named `x1`. `keys` are added to its line file.
+    /// Starts a device named `x1`. `keys` contains extra settings to add to the device's line file.
     fn start_device(&self, kind: &str, keys: &str) -> Process {
         let (path, broker) = (self.dir.path().join("x1.toml"), &self.node.broker);
         let text = format!("kitchen = 'k1'\nbrokers = ['{broker}']\n{keys}\n[[device]]\nid = 'x1'\nkind = '{kind}'");

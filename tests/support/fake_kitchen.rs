@@ -1,4 +1,4 @@
-//! A simulated kitchen that speaks the exchange protocol and records the orders that it starts.
+//! A simulated kitchen that speaks the exchange protocol and records which orders it starts.
 //!
 //! It has no real clock and no connection. It follows the protocol exactly, so if an order is started twice, the backend is at fault.
 
@@ -16,7 +16,7 @@ pub fn id(text: &str) -> Id {
 pub struct FakeKitchen {
     pub id: Id,
     pub series: Id,
-    /// The kitchen's local clock, in milliseconds. It has a large offset from all other clocks.
+    /// The kitchen's local clock, in milliseconds. It differs from all other clocks by a large offset.
     pub clock: u64,
     /// Wall-clock time that the kitchen reports, in milliseconds since 1970. It may be wrong.
     pub wall: u64,
@@ -37,7 +37,7 @@ pub struct FakeKitchen {
 pub struct HeldOrder {
     pub assignment: u64,
     pub progress: Progress,
-    /// Sequence number of the outcome that reported STARTING.
+    /// Sequence number of the outcome that reported this order as STARTING.
     pub starting: Option<u64>,
 }
 
@@ -149,7 +149,7 @@ impl FakeKitchen {
         self.next += 1;
     }
 
-    /// Advances all orders that the kitchen holds.
+    /// Advances each of this kitchen's orders to its next status, where possible.
     pub fn work(&mut self) {
         let all: Vec<(Id, Progress)> = self.held.iter().map(|(order, mine)| (order.clone(), mine.progress)).collect();
         for (order, progress) in all {

@@ -1,4 +1,4 @@
-//! Runs `robot.py`. Like a third-party robot, it is based only on the documentation in docs/.
+//! Runs `robot.py`, which was written using only the documentation in docs/, as a third-party robot would be.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -25,8 +25,8 @@ impl Robot {
     }
 }
 
-/// Returns a Python interpreter that has paho-mqtt. `make test` installs the package for Debian's Python, which may not be the first one in
-/// PATH.
+/// Returns a Python interpreter that has paho-mqtt installed. `make test` installs the package for Debian's Python, which may not be the
+/// first one in PATH.
 fn interpreter() -> &'static str {
     let has_paho = |python: &&str| {
         let tried = Command::new(python).args(["-c", "import paho.mqtt.client"]).stderr(Stdio::null()).status();

@@ -1,5 +1,5 @@
-//! Handles the failures specific to conveyor ovens. A bake fails if the belt stops, and a pizza falls off the end unless a robot takes
-//! it.
+//! Handles the failures specific to conveyor ovens. A bake fails if the belt stops, and a pizza falls off the end unless a robot picks it
+//! up.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use crate::panel::Panel;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Returns how long a pizza stays within reach, or None if the device is not a conveyor.
+/// Returns how long a pizza stays within a robot's reach at the conveyor's exit. Returns None if the device is not a conveyor.
 fn find_exit_time(panel: &Panel) -> Option<Duration> {
     panel.facts.conveyor.map(|belt| Duration::from_millis(belt.exit_ms))
 }

@@ -1,4 +1,5 @@
-//! Tracks the content of a device's gripper or slots. Each lane that may be occupied has a file, so that a restart never forgets a pizza.
+//! Tracks the contents of a device's gripper or slots. Each lane that may be occupied is recorded in a file, so that no pizza is forgotten
+//! after a restart.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -11,11 +12,12 @@ use brigade_protocol::{Fault, Hold, Id, Lane, Level};
 pub(crate) struct Lanes {
     places: BTreeMap<Lane, Place>,
     pub(crate) source: Source,
-    /// Counts handovers, to detect sensor readings that were requested before the latest one.
+    /// Incremented whenever a pizza is handed over. Used to detect stale sensor readings. A reading is stale if it was requested before the
+    /// latest handover.
     version: u64,
 }
 
-/// The source of information about occupancy. A later variant overrides an earlier one.
+/// The source of information about which lanes are occupied. Later variants take precedence over earlier ones.
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
 pub(crate) enum Source {
     Memory,
@@ -27,7 +29,8 @@ pub(crate) enum Source {
 pub(crate) enum Content {
     Empty,
     Pizza(Id),
-    /// An unidentified object. An oven's session assumes that it is the pizza for the pending bake.
+    /// An unidentified object. If a pending bake task is waiting for a pizza in this oven slot, the session assumes that the object is that
+    /// pizza.
     Object,
     /// A transfer has failed, so a person must check the lane.
     Uncertain,
@@ -35,9 +38,9 @@ pub(crate) enum Content {
 
 struct Place {
     content: Content,
-    /// The pizza that a running task may put here at any moment.
+    /// The pizza that a running task is about to put in this lane.
     expected: Option<Id>,
-    /// Time at which the pizza falls off a conveyor.
+    /// Time at which the pizza will fall off the end of the conveyor.
     falls_at: Option<Instant>,
     is_overdue: bool,
     file: PathBuf,
@@ -65,7 +68,7 @@ impl Lanes {
         lanes
     }
 
-    /// Applies the changes that a person has made to the files.
+    /// Updates the lanes to match any lane files that a person has created or deleted by hand.
     pub(crate) fn follow_files(&mut self) {
         for place in self.places.values_mut().filter(|_| self.source == Source::Memory) {
             if place.file.try_exists().is_ok_and(|exists| exists != place.has_file) {
@@ -86,8 +89,8 @@ impl Lanes {
         fallen.for_each(|place| place.store_content(Content::Empty));
     }
 
-    /// Marks a slot whose bake is still running after its time window has ended. The session checks this window only for finished
-    /// bakes.
+    /// Marks a slot as overdue. Called when a bake is still running although the pizza should already have been taken out. The session
+    /// can't detect this case itself, because it checks the unloading window only after a bake has finished.
     pub(crate) fn mark_overdue(&mut self, lane: Lane) {
         if let Some(place) = self.places.get_mut(&lane) {
             place.is_overdue = place.content != Content::Empty;
@@ -138,7 +141,8 @@ impl Lanes {
             Content::Empty => None,
             Content::Pizza(pizza) => Some(Hold { lane, pizza: Some(pizza.clone()) }),
             Content::Object => Some(Hold { lane, pizza: None }),
-            // No pizza has this ID, so a waiting bake does not start.
+            // Report an ID that matches no pizza. Otherwise, the session could mistake the lane's contents for the expected pizza and start
+            // a pending bake.
             Content::Uncertain => Some(Hold { lane, pizza: "uncertain".parse().ok() }),
         };
         self.places.iter().filter_map(describe).collect()

@@ -30,7 +30,7 @@ pub use config::{Cell, Machine};
 pub use discovery::discover_kitchen;
 pub use driver::send_last_stop;
 
-/// Error starting or stopping the adapter.
+/// An error that occurred while starting or stopping the adapter.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]

@@ -1,4 +1,4 @@
-//! Requests to a machine, and messages from it. They are the same for all drivers.
+//! Requests that are sent to a machine, and messages that are received from it. All drivers use the same types.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 
 /// Time limit for requests other than actions.
 pub(crate) const CONTROL_MS: Millis = 10_000;
-/// Limits that keep `state` within its maximum size.
+/// Length limits that keep the device's `state` message within its maximum size.
 const DETAIL_CHARS_MAX: usize = 160;
 const TELEMETRY_BYTES_MAX: usize = 2_048;
 
@@ -60,7 +60,7 @@ impl Request {
 }
 
 /// Replaces ASCII symbols other than commas and full stops with spaces. Scripts often pass variables to `ssh`, `eval` or a robot's
-/// own language, where a guest's quotes or semicolons would become code.
+/// scripting language, where quotes or semicolons in a guest's note could be used to inject code.
 fn strip_symbols(note: &str) -> String {
     note.replace(|c: char| c.is_control() || (c.is_ascii_punctuation() && !matches!(c, ',' | '.')), " ")
 }
@@ -121,7 +121,7 @@ impl Message {
 pub(crate) struct Failure {
     pub(crate) code: String,
     pub(crate) detail: String,
-    /// Whether the gripper is occupied, if the machine has reported it.
+    /// Whether the gripper is occupied. None if the machine did not say.
     pub(crate) holds: Option<bool>,
 }
 

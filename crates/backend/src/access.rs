@@ -1,4 +1,5 @@
-//! Identifies callers and tracks their limits. Tokens are never cached, so a revocation takes effect on all instances at once.
+//! Identifies callers and tracks their usage against per-token limits. Tokens are never cached, so a revocation takes effect on all
+//! instances at once.
 
 use std::time::Duration;
 
@@ -12,17 +13,19 @@ use brigade_web::shares::Shares;
 
 /// Name given to callers that authenticate with `operator_token`.
 const CONFIGURED_OPERATOR: &str = "operator";
-/// Limits the refusals recorded for each token to a burst of 60, then one per minute. Otherwise, one token could fill the disk.
+/// Limits how many refused requests are recorded for each token: a burst of 60, then one per minute. Otherwise, a single token could fill
+/// the disk.
 const REFUSALS: Bucket = Bucket { per_s_milli: 17, burst: 60 };
-/// Maximum number of waiting exchanges per kitchen. A kitchen needs only one, but its former leaders may have left connections open.
+/// Maximum number of concurrent long-poll (`exchange`) requests per kitchen. A kitchen needs only one, but its former leaders may have left
+/// connections open.
 const EXCHANGES_MAX: usize = 16;
 pub const HOUR_MS: u64 = 3_600_000;
 
-/// The holder of a known token.
+/// A caller that has presented a known token.
 #[derive(Clone, Debug)]
 pub struct Caller {
     pub holder: Holder,
-    /// None for the token from the configuration.
+    /// The token's database row. None if the caller used `operator_token` from the configuration.
     token: Option<TokenRow>,
     is_weak: bool,
 }
@@ -42,23 +45,24 @@ impl Credential for Caller {
 }
 
 impl Caller {
-    /// Returns the token's key in `Limits`. No ID is empty, so the configured token has its own key.
+    /// Returns the key that identifies the token in `Limits`. This is the token's ID, or the empty string for the token from the
+    /// configuration. A token ID is never empty, so the keys can't collide.
     pub fn key(&self) -> String {
         self.id().unwrap_or_default().to_owned()
     }
 
-    /// Returns true for the token from the configuration.
+    /// Returns true if the caller used `operator_token` from the configuration.
     pub fn is_root(&self) -> bool {
         self.token.is_none()
     }
 
-    /// Shortens a wait, so that it ends when the token expires.
+    /// Caps `wait` at the token's remaining lifetime.
     pub fn limit_wait(&self, wait: Duration) -> Duration {
         self.ends_wall().map_or(wait, |ends| wait.min(Duration::from_millis(ends.saturating_sub(wall_ms()))))
     }
 }
 
-/// The limits that one instance applies to each token.
+/// The per-token limits that this instance enforces.
 pub struct Limits {
     pub gate: Gate,
     pub refusals: Limiter<String>,
@@ -80,10 +84,10 @@ impl Limits {
 }
 
 impl Backend {
-    /// Returns the holder of a known token. The token may have expired.
+    /// Returns the caller that owns the token, or None if the token is unknown. Does not check whether the token has expired.
     pub(crate) async fn identify(&self, secret: &str) -> Result<Option<Caller>, Error> {
         let hash = token::hash(secret);
-        // Always query first, so that a correct guess of the configured token takes as long as a wrong one.
+        // Always query the database first, so that the response time does not reveal whether the configured token was guessed correctly.
         let stored = self.store().token(&hash).await?;
         if self.options().operator_token.as_ref().is_some_and(|own| token::is_same(&token::hash(own), &hash)) {
             let holder = Holder { role: Role::Operator, name: CONFIGURED_OPERATOR.to_owned() };
@@ -98,8 +102,8 @@ impl Backend {
         Ok(caller.is_unexpired(wall_ms()) && self.store().token(&token.hash).await?.is_some())
     }
 
-    /// Returns the unexpired token with this key, for signing guest links. A weak token is refused, because a link would let its holder
-    /// test guesses offline.
+    /// Looks up the token that is used to sign guest links. `key` is the value of `Caller::key`. Returns None if the token is unknown,
+    /// expired or weak. A weak token must not be used for signing, because anyone with a link could brute-force the token offline.
     pub(crate) async fn find_signer(&self, key: &str) -> Result<Option<Signer>, Error> {
         let hash = if key.is_empty() {
             self.options().operator_token.as_deref().filter(|_| !self.options().has_weak_token()).map(token::hash)
@@ -110,7 +114,8 @@ impl Backend {
         Ok(hash.map(|hash| Signer { id: key.to_owned(), hash }))
     }
 
-    /// Updates the token's last-used hour, unless it is already current. A failure does not affect the request.
+    /// Records the current hour as the time of the token's last use, unless that hour is already stored. If the write fails, the request is
+    /// not affected.
     pub(crate) async fn record_use(&self, caller: &Caller) {
         let hour = wall_ms() / HOUR_MS;
         let Some(token) = caller.token.as_ref().filter(|token| token.used_hour < Some(hour)) else { return };

@@ -1,4 +1,4 @@
-//! Handles requests that arrive twice or in the wrong order: retries, reused IDs, and cancellations that overtake their orders.
+//! Handles duplicate and out-of-order requests: retries, reused IDs, and cancellations that arrive before their orders.
 
 use brigade_protocol::Id;
 use brigade_types::ticket::{Content, RETRY_MS, Ticket, are_same_items};
@@ -23,7 +23,8 @@ impl Backend {
         }
     }
 
-    /// Cancels an order that the caller may see. If there is none, remembers the cancellation and fails with `Unknown`.
+    /// Cancels an order on behalf of a caller. If the order does not exist or is not visible to the caller, stores the cancellation and
+    /// fails with `Unknown`.
     pub async fn cancel_for(&self, caller: &Holder, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
         let scope = caller.scope();
         let is_visible = |row: OrderRow| scope.as_ref().is_none_or(|owner| *owner == row.client);
@@ -35,7 +36,7 @@ impl Backend {
                     Box::pin(async move { store::add_early_cancellation(c, &client, &id, &reason, wall).await })
                 })
                 .await?;
-            // The order may have been stored just before the cancellation.
+            // Look for the order again, because a concurrent request may have stored it just before this cancellation was stored.
             if !self.store().order(order).await?.is_some_and(is_visible) {
                 return Err(CancelError::Unknown(order.clone()));
             }
@@ -49,7 +50,7 @@ pub(super) fn describe_cancellation(entry: &AuditEntry) -> String {
 }
 
 fn find_difference(row: &OrderRow, retry: &NewOrder, age_ms: u64) -> Option<&'static str> {
-    // A retry may arrive after the items have been changed.
+    // The items may have been changed since the order was placed, so also accept a retry that has the original items.
     let placed = row.amendment.placed.as_ref().filter(|placed| are_same_items(placed, &retry.items));
     let tickets = (row.body.ticket(), retry.ticket());
     let first = Content { items: placed.unwrap_or(&row.body.items), ..extract_content(&row.body, &tickets.0) };

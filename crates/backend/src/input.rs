@@ -1,15 +1,16 @@
-//! Checks IDs and free text that come from outside.
+//! Validates IDs and free text from untrusted sources.
 
 use brigade_protocol::Id;
 use brigade_types::ids::is_dot_segment;
 use brigade_types::text::is_control;
 
-/// Error for an ID that HTTP clients would remove from a URL path, making the object unreachable.
+/// Error for an ID that can't be used in a URL path (`.` or `..`). HTTP clients remove such segments when they normalize a path, so an
+/// object with this ID would be unreachable.
 #[derive(Debug, thiserror::Error)]
 #[error("\".\" and \"..\" are not valid IDs: choose another one")]
 pub struct ReservedId;
 
-/// Checks the ID of a new object. Existing objects keep their IDs.
+/// Checks that an ID may be used for a new object. Existing objects are not subject to this check.
 pub fn check_new_id(id: &Id) -> Result<(), ReservedId> {
     if is_dot_segment(id.as_str()) { Err(ReservedId) } else { Ok(()) }
 }

@@ -29,7 +29,8 @@ pub struct Options {
     pub ca: Option<PathBuf>,
     /// Database URL: `sqlite://file` or `postgres://user:password@host/name`.
     pub database: String,
-    /// An operator token, for automated installations. It is valid while it is configured, and is never stored.
+    /// An operator token for automated installations. It is valid for as long as it is in the configuration, and is never stored in the
+    /// database.
     pub operator_token: Option<String>,
     /// Maximum sustained requests per second for each token.
     pub requests_per_s: u64,
@@ -39,15 +40,15 @@ pub struct Options {
     pub streams_per_token: usize,
     /// Assignment lease duration, 5 s to 1 h. A kitchen may start backend orders for this long after its last request.
     pub lease_ms: Millis,
-    /// Safety margin between the end of a lease and the reassignment of the orders: 1 s to 10 min.
+    /// Safety margin between the end of a kitchen's lease and the reassignment of its orders: 1 s to 10 min.
     pub margin_ms: Millis,
     /// A kitchen that is silent for this long gets no new orders. Range: 2 s to 10 min.
     pub unreachable_ms: Millis,
     /// New orders are rejected if they are expected to miss the promised time by more than this.
     pub late_ms_max: Millis,
-    /// Travel time to a client, per kilometre of straight-line distance.
+    /// Travel time to a customer, per kilometre of straight-line distance.
     pub travel_ms_per_km: Millis,
-    /// Policy for started orders in unreachable kitchens.
+    /// How to handle orders that have already been started when their kitchen becomes unreachable.
     pub started_policy: StartedPolicy,
     /// If `started_policy` is `fail`, started orders fail once their kitchen has been silent for this long.
     pub started_fail_ms: Millis,
@@ -58,14 +59,15 @@ pub struct Options {
     /// Addresses that webhooks may connect to, and the CAs used to verify receivers.
     #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
     pub webhooks: brigade_webhook::Options,
-    /// Maps the products of other platforms to the menu.
+    /// Mappings from other platforms' products to menu items.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub imports: BTreeMap<Platform, Mapping>,
     /// Options for the backend's own log.
     pub log: telemetry::Options,
 }
 
-/// Policy for started orders in unreachable kitchens. These orders are never moved to another kitchen automatically.
+/// How to handle orders that have already been started when their kitchen becomes unreachable. These orders are never moved to another
+/// kitchen automatically.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum StartedPolicy {
@@ -105,7 +107,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Returns an error message for each invalid value. Each message contains the key.
+    /// Returns an error message for each invalid value. Each message names the configuration key.
     pub fn faults(&self) -> Vec<String> {
         let ranges = [
             ("lease_ms", self.lease_ms, 5_000, 3_600_000),
@@ -145,8 +147,8 @@ impl Options {
         self.database.starts_with("postgres:") || self.database.starts_with("postgresql:")
     }
 
-    /// Returns the maximum long-poll duration for an exchange. It must be short enough for the kitchen to stay reachable and to renew its
-    /// lease in time.
+    /// Returns how long a kitchen's long poll may wait. The poll must end before the kitchen would be considered unreachable, and early
+    /// enough for the kitchen to renew its lease.
     pub fn wait_ms_max(&self) -> Millis {
         30_000.min(self.unreachable_ms / 2).min(self.lease_ms / 3)
     }

@@ -1,9 +1,9 @@
 //! Poll mode: the backend calls the kitchen. Used when a kitchen is unable or not allowed to call the backend. Only the direction of the
 //! connection differs from pull mode.
 //!
-//! Each kitchen is polled by one backend instance, which holds a claim and renews it every second. If a claim has not been renewed for
-//! `STALE_MS`, measured by the monotonic clock of another instance, that instance takes it over. If two instances polled the same kitchen,
-//! this would be wasteful but harmless: the kitchen's row serializes exchanges, and kitchens ignore duplicate responses.
+//! Each kitchen is polled by one backend instance, which holds a claim and renews it every second. Another instance takes over the claim if
+//! it sees no renewal for `STALE_MS`, according to its own monotonic clock. It would be wasteful but harmless for two instances to poll the
+//! same kitchen: the lock on the kitchen's row serializes exchanges, and kitchens ignore duplicate responses.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,11 +24,11 @@ use super::watch::Watch;
 
 /// Interval at which claims are renewed.
 const RENEW: Duration = Duration::from_secs(1);
-/// Another instance may take over a claim that has not been renewed for this long, in milliseconds.
+/// Time after which another instance may take over a claim that has not been renewed, in milliseconds.
 const STALE_MS: Millis = 5_000;
 /// Minimum and maximum backoff for an unresponsive kitchen, in milliseconds.
 const RETRY_MS: (u64, u64) = (100, 5_000);
-/// Timeout for a kitchen's response, in addition to the requested wait.
+/// Extra time allowed for a kitchen's response, on top of the requested long-poll duration.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why polling a kitchen failed.
@@ -178,8 +178,8 @@ async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
     }
 }
 
-/// Performs one exchange: fetches the kitchen's request and sends the response. If the backend has no instructions for the kitchen, the
-/// kitchen may delay its request until it has something to report.
+/// Performs one exchange in poll mode: fetches the kitchen's request, then sends the backend's response. If the backend has no instructions
+/// for the kitchen, the fetch is a long poll, which the kitchen may hold open until it has something to report.
 async fn turn(
     backend: &Backend,
     client: &reqwest::Client,
@@ -204,7 +204,7 @@ async fn turn(
         let wait_ms = if news { 0 } else { backend.options().wait_ms_max() };
         tokio::select! {
             request = connection.fetch_request(wait_ms) => break request?,
-            // There are new instructions: drop the pending request and send one that returns immediately.
+            // There are new instructions for the kitchen. Abandon the long poll, and poll again without waiting.
             _ = signal.changed(), if wait_ms > 0 => {}
         }
     };

@@ -1,6 +1,6 @@
 //! Wakes tasks waiting for changes to a kitchen or an order. A signal carries no data: the woken task reads the database.
 //!
-//! A missed signal can delay an order, but never lose it. Callers must first subscribe, then read the database, then wait.
+//! A missed signal can delay an order, but never causes one to be lost. Callers must first subscribe, then read the database, then wait.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use tokio::sync::watch;
 
 use brigade_protocol::Id;
 
-/// The signals of one backend instance. Clones share them.
+/// The change signals of one backend instance. Clones share the same signals.
 #[derive(Clone, Default)]
 pub struct ChangeSignals(Arc<Mutex<HashMap<String, watch::Sender<u64>>>>);
 
@@ -53,7 +53,8 @@ impl ChangeSignals {
         let mut signals = self.0.lock();
         let Some(signal) = signals.get(key) else { return };
         if signal.is_closed() {
-            // There are no subscribers left. Without this removal, the map would keep an entry for every order that was ever followed.
+            // Remove the signal, because it has no subscribers left. Otherwise, the map would keep an entry for every order that a client
+            // has ever watched.
             signals.remove(key);
         } else {
             signal.send_modify(|count| *count += 1);
@@ -76,7 +77,8 @@ pub struct Tail {
     gap_since_ms: Option<u64>,
 }
 
-/// How long to wait for a missing sequence number, in milliseconds. Its transaction is either still open or has been rolled back.
+/// How long to wait for a missing sequence number, in milliseconds. A number is missing if its transaction is still open or has been rolled
+/// back.
 const GAP_MS: u64 = 2_000;
 
 impl Tail {

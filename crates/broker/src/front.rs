@@ -1,5 +1,5 @@
-//! Accepts connections for the embedded broker and forwards them, decrypted, to its loopback port. The broker checks passwords as
-//! usual.
+//! Accepts client connections, terminates TLS, and forwards the traffic to the embedded broker's loopback port. The broker checks passwords
+//! as usual.
 //!
 //! The MQTT library's own listener has three flaws. It performs one TLS handshake at a time, so a client that sends nothing blocks all
 //! others. It never reloads a renewed certificate. It also lets one client use up all connections.
@@ -25,7 +25,7 @@ const HANDSHAKE: Duration = Duration::from_secs(5);
 /// Timeout for the CONNECT packet and its response.
 const LOGIN: Duration = Duration::from_secs(10);
 
-/// Grace period for a half-closed connection to deliver in-flight messages.
+/// Grace period in which a half-closed connection can still deliver in-flight messages.
 const CLOSE_DELAY: Duration = Duration::from_secs(2);
 
 /// Maximum number of connections, including pending handshakes. This limits memory use.
@@ -74,15 +74,15 @@ async fn forward_connection(
         to_outside.shutdown().await.and(carried.map(drop))
     };
     tokio::pin!(inwards, outwards);
-    // When one direction closes, let the other drain so that in-flight messages are not lost. The timeout is needed because a
-    // client that has lost connectivity never closes its side.
+    // When one direction of the connection closes, let the other direction drain so that in-flight messages are not lost. The timeout is
+    // needed because a client that has lost connectivity never closes its side.
     tokio::select! {
         ended = &mut inwards => timeout(CLOSE_DELAY, outwards).await.map_or(ended, |also| also),
         ended = &mut outwards => timeout(CLOSE_DELAY, inwards).await.map_or(ended, |also| also),
     }
 }
 
-/// Forwards a client's packets until it closes the connection or sends an invalid one.
+/// Forwards a client's packets until the client closes the connection or sends an invalid packet.
 async fn forward_packets(
     client: impl AsyncRead + Unpin,
     broker: &mut (impl AsyncWrite + Unpin),

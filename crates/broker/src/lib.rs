@@ -1,5 +1,5 @@
 //! The embedded MQTT broker. It supports MQTT 3.1.1 and 5 on one port. With `Access` and a TLS `Identity`, it is suitable for small sites.
-//! Without `Access`, it accepts every client, so use this only for demos and tests on loopback.
+//! Without `Access`, it accepts every client, which is safe only for demos and tests on loopback.
 //!
 //! The broker runs in its own thread and runtime, so that a busy controller does not slow it down. It stops when `stop` is called or when
 //! it is dropped. Its data does not need to survive a restart.
@@ -133,7 +133,7 @@ impl Drop for Broker {
 
 type Started = Result<(SocketAddr, BrokerShutdownHandle), String>;
 
-/// Runs the broker's thread. `stopped` is dropped last, which signals that the port is free.
+/// Main function of the broker's thread. `stopped` is dropped last, which signals that the port is free.
 fn serve(options: &Options, started: &Sender<Started>, stopped: Sender<()>) {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = match runtime {
@@ -178,12 +178,12 @@ fn guarded(broker: MqttBroker, options: &Options) -> Result<MqttBroker, String> 
     Ok(broker.with_auth_provider(access_control))
 }
 
-/// Returns false for a broker without TLS and passwords, which has nothing to protect.
+/// Returns true if the broker runs behind the `front` proxy. The proxy is needed only if TLS or passwords are enabled.
 fn has_front(options: &Options) -> bool {
     options.identity.is_some() || options.access.is_some()
 }
 
-/// Starts a listener at the configured address that forwards connections to the broker at `inside`.
+/// Starts a listener on the configured address. The listener forwards connections to the broker at `inside`.
 fn spawn_front(options: &Options, inside: SocketAddr) -> Result<SocketAddr, String> {
     let listener = brigade_net::listener::bind(options.address).map_err(|error| error.to_string())?;
     let address = listener.local_addr().map_err(|error| error.to_string())?;
@@ -203,9 +203,10 @@ fn config(options: &Options) -> BrokerConfig {
         .with_max_packet_size(PACKET_BYTES_MAX as usize)
         .with_storage(storage)
         .with_sys_topics_enabled(false);
-    // `guarded` installs the access control before the broker accepts any connection.
+    // Allowing anonymous clients here is safe, because `guarded` installs the access control before the broker accepts any connection.
     config.auth_config.allow_anonymous = true;
-    // On loopback and behind `front`, all clients have the same address. A limit on failed logins per address could lock all of them out.
+    // All clients have the same address if they connect over loopback or through `front`. A per-address limit on failed logins could
+    // therefore lock out every client.
     config.auth_config.rate_limit = RateLimitConfig { enabled: false, ..RateLimitConfig::default() };
     config
 }

@@ -1,5 +1,5 @@
-//! Forwards the first packet in each direction for `front`, to learn which user a connection belongs to. Only the broker decides
-//! whether a login succeeds.
+//! Helper for the `front` module. Forwards the first packet in each direction, and inspects both packets to identify the connection's user.
+//! Only the broker decides whether a login succeeds.
 
 use std::io;
 use std::net::SocketAddr;
@@ -11,7 +11,7 @@ use brigade_net::listener::{Owner, Slot};
 
 use super::packet::RawPacket;
 
-/// Maximum size of a CONNECT packet, including its will message. This limits the memory that a client without a key can use.
+/// Maximum size of a CONNECT packet, including its will message. This limits the memory that an unauthenticated client can use.
 const BODY_BYTES_MAX: u32 = 32 << 10;
 
 /// Forwards the client's CONNECT packet and the broker's response. Returns the connection to the broker, and the client's MQTT version.

@@ -1,5 +1,5 @@
-//! Reads and checks the packets that `front` forwards. The MQTT library passes some malformed messages on to subscribers, which must
-//! then disconnect. Without these checks, one client could disconnect all others.
+//! Reads and checks the packets that `front` forwards. The MQTT library delivers some malformed messages to subscribers, which are then
+//! forced to disconnect. Without these checks, one client could disconnect all the others.
 
 use std::io;
 
@@ -32,7 +32,7 @@ pub(super) struct RawPacket {
 impl RawPacket {
     pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin), body_bytes_max: u32) -> io::Result<Self> {
         let mut bytes = stream.read_u16().await?.to_be_bytes().to_vec();
-        // The highest bit of a length byte means that another one follows.
+        // The high bit of a length byte indicates that another length byte follows.
         while bytes[bytes.len() - 1] >= 0x80 && bytes.len() < HEADER_BYTES_MAX {
             bytes.push(stream.read_u8().await?);
         }
@@ -46,12 +46,13 @@ impl RawPacket {
         Ok(Self { header, bytes, body_at })
     }
 
-    /// In MQTT 3.1.1 and 5, the second byte of a CONNACK's body is the result, and 0 means success.
+    /// Returns true if this CONNACK accepts the login. In MQTT 3.1.1 and 5, the second byte of the body is the result code, and 0 means
+    /// success.
     pub(super) fn accepts_login(&self) -> bool {
         self.header.packet_type == PacketType::ConnAck && self.bytes.get(self.body_at + 1) == Some(&0)
     }
 
-    /// Decodes a CONNECT packet. Fails if the topic of its will is invalid.
+    /// Decodes a CONNECT packet. Fails if the topic of its will message is invalid.
     pub(super) fn decode_connect(&self) -> io::Result<Box<ConnectPacket>> {
         let packet = Packet::decode_from_body(self.header.packet_type, &self.header, &mut &self.bytes[self.body_at..]);
         let Packet::Connect(connect) = packet.map_err(io::Error::other)? else {
@@ -67,7 +68,7 @@ impl RawPacket {
     pub(super) fn check_properties(&self, version: u8) -> io::Result<()> {
         let mut body = &self.bytes[self.body_at..];
         let packet = Packet::decode_from_body_with_version(self.header.packet_type, &self.header, &mut body, version);
-        // The broker rejects packets that can't be decoded.
+        // Packets that can't be decoded are passed through, because the broker rejects them itself.
         let Ok(Packet::Publish(publish)) = packet else { return Ok(()) };
         match publish.properties.iter().find(|(id, _)| !PUBLISH_PROPERTIES.contains(id)) {
             Some((id, _)) => Err(io::Error::other(format!("the property {id:?} is not allowed in PUBLISH"))),

@@ -1,5 +1,5 @@
-//! Password hashes in mosquitto's format: `$7$rounds$salt$hash`, computed with PBKDF2 and SHA-512. They are written
-//! when a device is enrolled, and read by the embedded broker.
+//! Password hashes in mosquitto's format: `$7$rounds$salt$hash`, computed with PBKDF2 and SHA-512. A hash is written when a device is
+//! enrolled. The embedded broker uses it to check the device's password.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;

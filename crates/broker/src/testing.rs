@@ -72,7 +72,8 @@ pub enum AnyBroker {
 }
 
 impl AnyBroker {
-    /// Starts one broker of each kind. Skips mosquitto if it fails to start, or panics if BRIGADE_NEEDS_MOSQUITTO is set.
+    /// Starts one broker of each kind. If mosquitto fails to start, the behaviour depends on BRIGADE_NEEDS_MOSQUITTO: this function panics
+    /// if the variable is set, and skips mosquitto otherwise.
     pub fn all() -> Vec<Self> {
         let mosquitto = Mosquitto::start();
         let is_needed = std::env::var_os("BRIGADE_NEEDS_MOSQUITTO").is_some();

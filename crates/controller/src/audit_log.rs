@@ -13,8 +13,10 @@ pub fn records_before(node: &RaftNode, before: u64, limit: usize) -> io::Result<
     rows.into_iter().rev().take(limit).map(decode).collect()
 }
 
-/// Returns at most `limit` records with numbers above `after` and up to `upto`, oldest first. Record `upto` must already be in the
-/// archive: the sections are read one after another, so a later record could be found without its predecessor.
+/// Returns at most `limit` records, oldest first. Their numbers are greater than `after` and no greater than `upto`.
+///
+/// Record `upto` must already be in the archive. Otherwise, the result could have gaps, because the sections are read one at a time and new
+/// records can be added in between.
 pub fn records_between(node: &RaftNode, after: u64, upto: u64, limit: u64) -> io::Result<Vec<(u64, AuditRecord)>> {
     let limit = limit.min(upto.saturating_sub(after)) as usize;
     let rows = merge_sections(|section| node.archive_page(Some(&section.archive_key(after)), limit))?;

@@ -1,9 +1,9 @@
-//! Firmware for a vision sensor whose GPIO pin reads 1 for a good pizza. Usage: camera mqtt://HOST:PORT PIN_FILE
+//! Firmware for a vision sensor. The sensor's GPIO pin reads 1 if the pizza is good. Usage: camera mqtt://HOST:PORT PIN_FILE
 
 use brigade_device::protocol::{Attempt, Facts, Lane, Millis, TaskStart};
 use brigade_device::{Device, DeviceEvent, End, Status, runtime};
 
-/// The file of the pin, and the results that the library has not yet collected.
+/// Path of the GPIO pin's file, and the results that the library has not yet collected.
 pub struct Camera(pub std::path::PathBuf, pub Vec<DeviceEvent>);
 
 impl Device for Camera {
@@ -15,7 +15,7 @@ impl Device for Camera {
     fn status(&mut self, _: Millis) -> Status {
         Status::default()
     }
-    /// The library has already checked the epoch and the lease.
+    /// Inspects the pizza. The library has already checked the epoch and the lease.
     fn start(&mut self, _: Millis, task: &TaskStart) {
         let code = std::fs::read(&self.0).map_or("UNSURE", |pin| if pin.starts_with(b"1") { "PASS" } else { "FAIL" });
         let end = End::Finished { code: code.to_owned(), temp_dc: None };

@@ -1,6 +1,7 @@
-//! Firmware for an oven with one slot. Its pins are the files `sensor` and `heater`, which contain 0 or 1, as with Linux GPIO.
+//! Firmware for a single-slot oven. Its I/O pins are represented by the files `sensor` and `heater`. Each file contains 0 or 1, as in Linux
+//! GPIO.
 //!
-//! Run it in their directory. The argument is the URL of a broker of kitchen `k1`.
+//! Run the firmware in the directory that contains these files. Its argument is the URL of a broker that serves kitchen `k1`.
 
 use std::{env, fs, path::PathBuf};
 
@@ -23,17 +24,17 @@ impl Device for Oven {
         serde_json::from_str(FACTS).expect("the facts are valid")
     }
     fn status(&mut self, _: Millis) -> Status {
-        // An unreadable sensor counts as occupied, so that no robot loads the slot.
+        // Treat the slot as occupied if the sensor can't be read, so that no robot loads it.
         let is_empty = fs::read(self.pins.join("sensor")).is_ok_and(|level| level.starts_with(b"0"));
         Status { holds: if is_empty { vec![] } else { vec![Hold { lane: 0, pizza: None }] }, ..Status::default() }
     }
-    /// The library has already checked the epoch, the lease and the slot.
+    /// Starts a bake. The library has already checked the epoch, the lease and the slot.
     fn start(&mut self, now: Millis, task: &TaskStart) {
         self.bake = Some((task.attempt.clone(), now + task.params.ms.unwrap_or(0)));
     }
     fn stop(&mut self, _: Millis, _: &Attempt) {} // A bake is never cancelled.
     fn hold(&mut self, _: Millis, _: bool) {} // Ovens keep heating.
-    /// Also called for `heat.off`.
+    /// Stops heating when a pizza is overdue. The library also calls this method for a `heat.off` instruction.
     fn on_overdue(&mut self, _: Millis, _: Lane) {
         self.bake = None;
     }

@@ -1,5 +1,5 @@
-//! `Device`, the trait that firmware authors implement. The session decides when each task may start. The device carries out the tasks and
-//! reports the results.
+//! Defines `Device`, the trait that firmware authors implement. The session decides when each task may start. The device carries out the
+//! tasks and reports the results.
 
 use serde_json::{Map, Value};
 
@@ -18,12 +18,13 @@ pub trait Device: Send {
     /// result.
     fn start(&mut self, now: Millis, task: &TaskStart);
 
-    /// Stops this task safely. Once the machine stands still, `poll` must report `End::Cancelled`, or another result if the task had
+    /// Stops this task safely. Once the machine has come to a stop, `poll` must report `End::Cancelled`, or another result if the task had
     /// already ended.
     fn stop(&mut self, now: Millis, attempt: &Attempt);
 
-    /// Returns true if the device itself stops a task after `max_ms`, and then fails it with the code WATCHDOG. A machine that needs time to
-    /// stop must do this, because the session's watchdog reports the failure immediately.
+    /// Returns true if the device has its own watchdog. That watchdog must stop a task after `max_ms`, and then report a failure with the
+    /// code WATCHDOG. A machine that can't stop instantly needs its own watchdog, because the session's watchdog reports the failure
+    /// without waiting for the machine to stop.
     fn has_watchdog(&self) -> bool {
         false
     }
@@ -63,12 +64,12 @@ pub trait Device: Send {
         None
     }
 
-    /// Called whenever the session makes a decision about an instruction or a task, for logging or display.
+    /// Called whenever the session makes a decision about an instruction or a task. Intended for logging or display.
     fn on_notice(&mut self, now: Millis, notice: &Notice) {
         let _ = (now, notice);
     }
 
-    /// Called after each session step, so that a user interface such as the tablet page can refresh.
+    /// Called after each session step, so that a user interface, such as the tablet page, can be refreshed.
     fn on_step(&mut self, now: Millis, session: &Session) {
         let _ = (now, session);
     }
@@ -83,18 +84,19 @@ pub struct Status {
     pub condition: Option<Condition>,
     /// True while an emergency stop is pressed or has not been reset.
     pub estop: bool,
-    /// False while the device accepts no new tasks, for example during cleaning. New tasks are then refused with REJECTED_BUSY.
+    /// False while the device is not accepting new tasks, for example during cleaning. New tasks are then refused with REJECTED_BUSY.
     pub accepts: bool,
-    /// Pizzas that are physically on the device. An oven may leave `pizza` empty, because the session knows the pizza from the bake task.
+    /// Pizzas that are physically on the device. An oven may leave the `pizza` field unset, because the session looks up the pizza's ID in
+    /// the bake task.
     pub holds: Vec<Hold>,
     /// Currently active errors.
     pub errors: Vec<Fault>,
-    /// Amount of each ingredient in the device. Update it no later than the end of the `prep` that changed it.
+    /// Amount of each ingredient in the device. If a `prep` task changes an amount, update this field by the time the task ends.
     pub hoppers: brigade_protocol::dish::Amounts,
     /// Telemetry, for display.
     pub telem: Option<Map<String, Value>>,
-    /// Restricts which tasks may start now. Used when a person stands in for a robot and starts each task manually. If None, any task
-    /// listed in a lease may start.
+    /// The tasks that may start now. Used when a person stands in for a robot and starts each task manually. If None, any task listed in a
+    /// lease may start.
     pub begins: Option<Vec<Attempt>>,
 }
 

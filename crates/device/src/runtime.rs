@@ -1,7 +1,8 @@
 //! Runs a session over MQTT: connects to a broker, switches to the next one if necessary, publishes messages, and passes the session's
 //! outputs to the device.
 //!
-//! It makes no decisions about tasks. Each device runs in its own Tokio task. Dropping that task has the same effect as a power failure.
+//! This module makes no decisions about tasks. Each device runs in its own Tokio task. Dropping the Tokio task has the same effect as a
+//! power failure.
 
 use std::time::Duration;
 
@@ -43,7 +44,7 @@ pub struct Options {
     pub dialer: Dialer,
     /// Boot ID, chosen at random at power-up.
     pub boot: u64,
-    /// Network fault injection. If None, no messages are dropped or duplicated.
+    /// Injects network faults. If None, no messages are dropped or duplicated.
     pub wire: Option<Box<dyn LinkFaults>>,
 }
 
@@ -127,7 +128,7 @@ impl<D: Device> Runtime<D> {
         Self { device, session, options, link, broker: 0, requires_tls, topics, verifier, next_warning_at: 0 }
     }
 
-    /// Runs until `stop` is cancelled, then announces the disconnect and closes the connection. Returns the device.
+    /// Runs until `stop` is cancelled, then publishes the offline message and closes the connection. Returns the device.
     pub async fn run(mut self, stop: CancellationToken) -> D {
         loop {
             self.connect_when_due();
@@ -195,7 +196,7 @@ impl<D: Device> Runtime<D> {
 
     fn receive_message(&mut self, now: Millis, message: &mqtt::Message) {
         let (name, payload) = (message.topic(), message.payload());
-        // A broker could deliver a correctly signed message for another device or kitchen.
+        // A broker could deliver a correctly signed message that is intended for another device or kitchen.
         let is_ours = self.topics.iter().any(|topic| topic == name);
         let Some((_, topic)) = Topic::parse(name).ok().filter(|_| is_ours) else { return };
         if let Some(verifier) = &mut self.verifier
@@ -253,7 +254,7 @@ impl<D: Device> Runtime<D> {
         let publication = self.publication(message);
         let Link::Up(client) = &self.link else { return };
         let sent = (0..copies).try_for_each(|_| client.publisher.publish(publication.clone()));
-        // The queue is far larger than a device needs. If it is full, the broker has stopped accepting messages.
+        // The send queue is far larger than a device normally needs. If it is full, the broker has stopped accepting messages.
         if sent.is_err() {
             self.switch_broker(now);
         }
@@ -314,7 +315,7 @@ impl<D: Device> Runtime<D> {
 }
 
 impl Link {
-    /// Waits for the next event on the connection. Without a connection, waits forever.
+    /// Waits for the next event on the connection. Never completes if there is no connection.
     async fn next(&mut self) -> Option<Event> {
         match self {
             Self::Up(client) => client.events.next().await,

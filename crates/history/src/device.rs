@@ -34,13 +34,13 @@ pub struct DeviceFact {
     /// Operation of the instruction (event `instructed`), or action of the task (`started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub op: Option<String>,
-    /// Reason for the failure or refusal (events `failed` and `refused`), or verdict of an inspection (`finished`).
+    /// Reason for the failure or refusal (events `failed` and `refused`), or the inspection verdict (`finished`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
     /// ID of the oven (events `placed`, `picked` and `discarded`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oven: Option<String>,
-    /// Slot of the oven (events `placed`, `picked`, `discarded` and `burnt`).
+    /// Oven slot (events `placed`, `picked`, `discarded` and `burnt`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slot: Option<u8>,
     /// IDs of the instructions that the device is allowed to start (event `leased`).
@@ -52,7 +52,8 @@ pub struct DeviceFact {
     /// Time when the device decided to start the task, in milliseconds (event `started`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at_ms: Option<u64>,
-    /// How long a task with an `after` condition may still start once its lease has expired, in milliseconds (event `started`).
+    /// Grace period in milliseconds (event `started`). A task with an `after` condition may still start for this long after its lease
+    /// expires.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub grace_ms: Option<u64>,
 }

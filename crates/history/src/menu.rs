@@ -1,4 +1,5 @@
-//! Requests about one recipe. Stock requests assume that each pizza uses one unit of an ingredient with the same ID as the recipe.
+//! Request types for reading or changing the menu entry of a single recipe. Stock requests assume that the recipe has only one ingredient,
+//! which has the same ID as the recipe. Each pizza uses one unit of that ingredient.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,6 +17,7 @@ pub enum MenuAsk {
         id: String,
         amount: u64,
     },
-    /// Reads the menu. The answer is `Shown`, with the status REMOVED, MARKED, UNLIMITED, or COUNTED with the number of pizzas left.
+    /// Reads the recipe's availability. The response is `Shown`, with the status REMOVED, MARKED, UNLIMITED or COUNTED. COUNTED includes
+    /// the number of pizzas left.
     Show,
 }

@@ -19,27 +19,28 @@ use super::{ClusterId, Item, MenuChange, Rival};
 /// An entry in the Raft log: a command with the proposer's timestamp.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// Replicated kitchen time. It is monotonic, and all decisions use it.
+    /// Replicated kitchen time. It is monotonic, so it is used for all timeouts and deadlines.
     pub at: Millis,
-    /// Wall-clock time in milliseconds since 1970. Decisions use it only for times that people enter, and after an outage
-    /// of all nodes.
+    /// Wall-clock time in milliseconds since 1970. It affects decisions in only two cases: when handling times entered by users, and when
+    /// recovering from an outage of all nodes.
     pub wall: u64,
     /// Epoch of the tenure in which the command was proposed. None for requests from clients and operators.
     pub epoch: Option<Epoch>,
-    /// API caller and stated reason. Used for the audit log and, since rules version 4, to check ownership.
+    /// The API caller, and the reason that the caller gave for the request. Both are recorded in the audit log. Since rules version 4, the
+    /// caller is also used to check who owns a hold or an order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub asked: Option<AuditContext>,
     pub command: Command,
 }
 
 impl Entry {
-    /// Returns the API caller, or a caller named `actor` if the entry did not come through the API.
+    /// Returns the API caller. If the entry did not come through the API, returns a default context with `actor` as the caller's name.
     pub(crate) fn caller_or(&self, actor: &str) -> AuditContext {
         self.asked.clone().unwrap_or_else(|| AuditContext { actor: actor.to_owned(), ..AuditContext::default() })
     }
 }
 
-/// Maximum lead time that can be promised for an order: one day.
+/// Maximum time from placing an order to its promised completion: one day.
 pub const PROMISE_MS_MAX: Millis = 24 * 3_600_000;
 
 /// A command to the kitchen. Commands marked "Tenure" are accepted only with the current epoch.
@@ -63,14 +64,14 @@ pub enum Command {
         /// The complete recipe.
         recipe: Recipe,
     },
-    /// Changes sold-out marks or stock, or removes a recipe. Since rules version 6.
+    /// Marks something as sold out or available, updates the stock, or removes a recipe. Since rules version 6.
     ChangeMenu(MenuChange),
     /// Replaces the site's settings.
     Configure {
         /// The complete settings.
         settings: Settings,
     },
-    /// Stops or resumes accepting new orders.
+    /// Sets whether the kitchen is draining. A draining kitchen accepts no new orders.
     Drain { draining: bool },
     /// Puts a zone on hold, or resumes it.
     HoldZone {
@@ -98,18 +99,19 @@ pub enum Command {
     },
     /// Discards a pizza that a person rejected, and remakes it.
     RemakePizza {
-        /// Pizza ID, including the generation.
+        /// Pizza ID, including the generation number that distinguishes a pizza from its remakes.
         pizza: PizzaId,
-        /// Person who found the fault.
+        /// Person who found the defect.
         actor: String,
-        /// Description of the fault.
+        /// Description of the defect.
         reason: String,
     },
     /// Adds an API token.
     AddToken {
         /// The token's record, without its secret.
         new: NewToken,
-        /// True for the kitchen's first token. It is added only if the kitchen has no permanent admin token yet.
+        /// True if this is meant to be the kitchen's first token. In that case, the token is added only if there is no permanent admin
+        /// token yet.
         first: bool,
         /// Person or program that adds the token.
         actor: String,
@@ -117,7 +119,7 @@ pub enum Command {
     /// Revokes an API token.
     RevokeToken {
         token: TokenId,
-        /// Allows revoking the last admin token. Set when the configuration provides another one.
+        /// If true, even the last admin token can be revoked. This flag is set when the configuration provides another admin token.
         even_last: bool,
         /// Person or program that revokes the token.
         actor: String,
@@ -135,11 +137,10 @@ pub enum Command {
         /// Number of the last record that was delivered.
         upto: u64,
     },
-    /// Records an operator's action outside the kitchen's state, such as a change to the cluster. This entry changes only the
-    /// audit log.
+    /// Records an operator action that does not affect the kitchen's state, such as a change to the cluster. Only the audit log is updated.
     NoteAct {
         act: Act,
-        /// Error message if the action failed. None if it has not been attempted yet.
+        /// Error message if the action failed. None if the action has not been attempted yet.
         refused: Option<String>,
     },
 
@@ -150,11 +151,11 @@ pub enum Command {
         incarnation: u32,
         /// False if the time elapsed since the last entry is unknown.
         gap_measured: bool,
-        /// Name of the kitchen, for its records. Empty in entries from earlier releases.
+        /// Name of the kitchen, used in its records. Empty in entries from earlier releases.
         #[serde(default)]
         kitchen: String,
     },
-    /// Tenure: switches all replicas to a newer rules version. Proposed once every member is running a release that supports it.
+    /// Tenure: switches all replicas to a newer rules version. Proposed once every member is running a release that supports that version.
     RaiseRules { to: Rules },
     /// Tenure: sets the maximum duration of a bake, as configured on the node in charge. Since rules version 3.
     LimitBakes {
@@ -177,17 +178,18 @@ pub enum Command {
     NoteRival(Rival),
     /// Records a state report from a device that obeys another cluster. Proposed by the node in charge. Since rules version 5.
     RecordForeignReport { device: DeviceId, report: Report, cluster: ClusterId },
-    /// Records that a device sends heartbeats but does not adopt the epoch. Proposed by the node in charge. Since rules version 5.
+    /// Records that a device is sending heartbeats but has not adopted the current epoch. Proposed by the node in charge. Since rules
+    /// version 5.
     NoteDeafDevice { device: DeviceId },
     /// Tenure: records a change in the monitor's assessment of a device.
     JudgeDevice {
         device: DeviceId,
         life: Life,
-        /// Maps each of the device's instructions to the kitchen time when a lease last listed it. Covers the current tenure
-        /// only.
+        /// For each of the device's instructions, the kitchen time at which it was last listed in a start lease. Only leases from the
+        /// current tenure are considered.
         named: BTreeMap<InstructionId, Millis>,
     },
-    /// Tenure: signals that a deadline has passed. `apply` determines which one.
+    /// Tenure: signals that a deadline has passed. `apply` works out which deadlines are due.
     DeadlinesDue,
     /// Tenure: records the main backend's response.
     FollowBackend(BackendAnswer),
@@ -212,13 +214,13 @@ pub struct NewOrder {
     /// Display number, guest name and reference. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ticket: crate::Ticket,
-    /// Requested time if the order is for later, in milliseconds since 1970. Since rules version 6.
+    /// Requested ready time of a scheduled order, in milliseconds since 1970. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
 }
 
 impl NewOrder {
-    /// Creates an immediate order with normal priority and the site's default promised time.
+    /// Creates an order that is to be made as soon as possible. The order has normal priority and the site's default promised time.
     pub fn new(id: OrderId, items: Vec<crate::Item>) -> Self {
         let (note, ticket) = Default::default();
         Self { id, items, note, priority: 0, promise_ms: None, ticket, ready_wall: None }
@@ -241,7 +243,7 @@ pub enum Source {
 pub enum Directive {
     /// Accept the device as part of this kitchen.
     Adopt,
-    /// Let the device finish its current work, but assign no more.
+    /// Let the device finish its current work, but assign it no new work.
     Drain,
     /// Pause the device in its current position.
     Hold,

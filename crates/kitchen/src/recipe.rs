@@ -41,7 +41,7 @@ pub struct Recipe {
     /// Camera inspections after each step.
     #[serde(default)]
     pub gates: Gates,
-    /// Allergens of the pizza without options. This field and the following ones exist since rules version 6.
+    /// Allergens in the pizza when no options are selected. This field and those below were added in rules version 6.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub allergens: Allergens,
     /// Ingredients of one pizza.
@@ -57,7 +57,8 @@ pub struct Recipe {
     /// Price for the menu. Since rules version 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<Price>,
-    /// A removed recipe is kept for open orders, and so that its version numbers are never reused.
+    /// True if the recipe has been removed from the menu. A removed recipe is still stored, because open orders may need it and its version
+    /// numbers must never be reused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub is_removed: bool,
 }
@@ -77,7 +78,7 @@ pub struct Gates {
     pub finish: Gate,
 }
 
-/// Whether a camera inspects a step, and what happens without a verdict.
+/// Whether a camera inspects a step, and what happens if there is no verdict.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Gate {
@@ -91,7 +92,8 @@ pub enum Gate {
 }
 
 impl Recipe {
-    /// Refuses control characters and oversized `params`. `apply` does not call this, because old logs may contain such characters.
+    /// Rejects control characters and oversized `params`. `apply` does not call this method, because recipes in old Raft logs may contain
+    /// control characters.
     pub fn check_texts(&self) -> Result<(), String> {
         crate::text::refuse_controls("title", &self.title)?;
         self.list_option_titles().try_for_each(|title| crate::text::refuse_controls("title", title))?;
@@ -143,8 +145,8 @@ impl Recipe {
     }
 }
 
-/// Returns the menu for a new kitchen. The times were taken from a real kitchen, which makes a wood-fired-style pizza in four to
-/// seven minutes.
+/// Returns the menu for a new kitchen. The times come from a real kitchen, where it takes four to seven minutes to make a pizza in the
+/// wood-fired style.
 pub fn built_in_menu() -> Vec<Recipe> {
     let recipe = |id: &str, title: &str, prep_s: u64, bake_s: u64, finish_s: u64| Recipe {
         id: id.parse().expect("the built-in recipe IDs are valid"),
@@ -179,18 +181,19 @@ pub fn built_in_menu() -> Vec<Recipe> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum NMinusOne {
-    /// No redundancy: a pizza can be loaded as soon as an exit has been reserved for it.
+    /// No redundancy: a pizza can be loaded as soon as a robot has been reserved to unload it.
     Off,
     /// If any one robot is lost, the others can still empty the ovens in time. They may put pizzas on a shelf.
     Shelf,
     /// If any one robot is lost, the others can still empty the ovens in time and finish each pizza.
     Strict,
-    /// Robots are assumed to fail at their observed rate, and `burn_price` determines the reserve. Since rules version 6.
+    /// Robots are assumed to fail at their observed rate, and `burn_price` determines how much spare capacity to keep. Since rules version
+    /// 6.
     #[default]
     Priced,
 }
 
-/// Default for `burn_price`. Stored settings omit this value, so it must never change.
+/// Default for `burn_price`. It must never change, because stored settings omit the field when it has this value.
 pub const BURN_PRICE: u32 = 10;
 pub const BURN_PRICE_MAX: u32 = 1_000;
 
@@ -210,13 +213,14 @@ pub struct Settings {
     pub failure_window_ms: Millis,
     /// Duration of the first quarantine. It doubles with each further quarantine, up to 32 times this value.
     pub quarantine_ms: Millis,
-    /// Duration of a start lease. A lease is granted in response to a heartbeat, and runs from when the device sent that
+    /// Duration of a start lease. A lease is granted in response to a heartbeat, and is measured from the time the device sent that
     /// heartbeat.
     pub lease_ms: Millis,
-    /// Grace period for starting tasks with an `after` condition once a device's last lease has expired.
+    /// Grace period after a device's last lease expires. During this period, the device may still start a task that has an `after`
+    /// condition.
     pub orphan_ms: Millis,
-    /// Maximum election timeout of the replicas. Added as a safety margin before elapsed time counts as proof that an attempt has
-    /// ended.
+    /// Maximum election timeout of the replicas. It also serves as a safety margin. When the kitchen relies on a timeout to conclude that
+    /// an attempt has ended, it waits this much longer.
     pub election_max_ms: Millis,
     /// A task expires if its device does not start it within this time.
     pub start_within_ms: Millis,
@@ -229,12 +233,13 @@ pub struct Settings {
     pub uncertain_ms: Millis,
     /// Policy for tolerating the loss of an after-oven robot.
     pub n_minus_one: NMinusOne,
-    /// Output that the kitchen gives up to avoid one burnt pizza, in pizzas. Since rules version 6.
+    /// Cost of a burnt pizza, expressed as lost output: the number of pizzas that the kitchen is willing to give up to avoid burning one.
+    /// Since rules version 6.
     #[serde(skip_serializing_if = "is_default_price")]
     pub burn_price: u32,
-    /// Number of slots on each shelf available to the after-oven robots.
+    /// Shelves that the after-oven robots can use, with the number of slots on each.
     pub shelves: BTreeMap<DeviceId, u8>,
-    /// Reordering window. To keep the ovens busy, a pizza may overtake one that is due up to this much earlier.
+    /// Limit on reordering. To keep the ovens busy, a pizza may overtake a more urgent one if their due times differ by no more than this.
     pub overtake_ms: Millis,
     /// Default lead time promised for an order, measured from when it is accepted.
     pub promise_ms: Millis,
@@ -244,9 +249,9 @@ pub struct Settings {
     pub pizzas_per_order_max: u32,
     /// Maximum number of open pizzas.
     pub open_pizzas_max: u32,
-    /// Maximum number of times to make an item before asking an operator whether to retry.
+    /// Maximum number of times an item is made before an operator is asked whether to try again.
     pub remakes_max: u16,
-    /// If the kitchen is out of order for this long, it returns the backend orders that it has not started.
+    /// If the kitchen is out of order for this long, it returns its unstarted backend orders to the backend.
     pub return_after_ms: Millis,
     /// Number of closed orders to keep. 0 keeps all. Since rules version 2.
     #[serde(skip_serializing_if = "is_zero")]
@@ -286,7 +291,8 @@ impl Default for Settings {
     }
 }
 
-/// Minimum retention limit for archived orders and records, so that customers can still look up their recent orders.
+/// Minimum non-zero value for `archive_orders_max` and `food_safety_records_max`. It ensures that customers can still look up their recent
+/// orders.
 pub const KEPT_MIN: u32 = 100;
 
 impl Settings {
@@ -299,7 +305,8 @@ impl Settings {
         if keeps_all { Rules::FIRST } else { Rules::RETENTION }
     }
 
-    /// Returns a copy with any settings that `rules` does not support reset to the defaults of that version.
+    /// Returns a copy of the settings that is valid under the given rules version. Unsupported settings are reset to their defaults for
+    /// that version.
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
         if rules < Rules::FUTURES {

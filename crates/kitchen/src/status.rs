@@ -8,10 +8,10 @@ use super::feed::News;
 use super::recipe::NMinusOne;
 use super::{Action, Device, Kitchen};
 
-/// Capacity of a stage: how many of the kitchen's devices are up. For ovens and cameras, lanes are counted instead of devices.
+/// Capacity of a stage: how many of its devices are up. For ovens and cameras, lanes are counted instead of devices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Capacity {
-    /// Number of devices or lanes that are working or ready to work.
+    /// Number of devices or lanes that are up, whether busy or idle.
     pub up: u32,
     /// Number of devices or lanes that belong to the kitchen.
     pub of: u32,
@@ -44,14 +44,14 @@ pub struct KitchenStatus {
     pub finish: Capacity,
     /// Camera views.
     pub inspect: Capacity,
-    /// True if only one after-oven robot is up, although `n_minus_one` requires a spare. If that robot is lost, the pizzas in the
-    /// ovens burn.
+    /// True if only one after-oven robot is up, even though `n_minus_one` requires a spare. If the remaining robot is lost, the pizzas in
+    /// the ovens will burn.
     #[serde(default)]
     pub without_spare: bool,
 }
 
 impl KitchenStatus {
-    /// Returns the status word and the stages that lack devices, for example `OUT_OF_ORDER(bake)` or `DEGRADED(prep 1/2)`.
+    /// Returns the status, followed by any stages that are short of devices, for example `OUT_OF_ORDER(bake)` or `DEGRADED(prep 1/2)`.
     pub fn text(&self) -> String {
         let stages = [("prep", self.prep), ("bake", self.bake), ("finish", self.finish), ("inspect", self.inspect)];
         let list = |picked: Vec<String>, word: &str| {
@@ -121,7 +121,7 @@ impl Kitchen {
         status
     }
 
-    /// Returns true if a pizza started now could also be baked and taken out.
+    /// Returns true if devices are available to bake a newly started pizza and take it out of the oven.
     pub(super) fn can_bake_and_finish(&self) -> bool {
         let up = |action| self.devices.values().any(|d| d.is_up() && d.facts.can(action));
         up(Action::Bake) && self.devices.values().any(|d| self.may_take_exits(d))

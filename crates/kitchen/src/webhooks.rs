@@ -1,7 +1,8 @@
 //! Stores webhooks and their deliveries. Since rules version 6.
 //!
-//! The entry that changes an order's status also queues its deliveries, so a failover can't lose one. The leader sends them
-//! (`node::webhooks` in the controller), and records each result with another entry. Cooking never depends on a delivery.
+//! The log entry that changes an order's status also queues the deliveries for that change, so a failover can't lose a delivery. The leader
+//! sends the deliveries (`node::webhooks` in the controller), and records each result in a separate log entry. Cooking never depends on a
+//! delivery.
 
 use std::collections::BTreeSet;
 
@@ -11,15 +12,15 @@ pub use brigade_types::webhook::{Delivery, DeliveryState, FAILURES_MAX, Notice, 
 
 use crate::{Kitchen, Millis, Order, Refusal, Reply};
 
-/// Maximum number of webhooks. Each one adds a log entry to every status change.
+/// Maximum number of webhooks. Every status change costs one extra log entry per webhook.
 pub const WEBHOOKS_MAX: usize = 16;
-/// Maximum number of pending deliveries per webhook, because they are held in memory. If the limit is exceeded, the oldest delivery
-/// fails.
+/// Maximum number of pending deliveries per webhook. The limit is needed because pending deliveries are held in memory. If the limit is
+/// exceeded, the oldest delivery is marked as failed.
 pub const PENDING_MAX: u64 = 10_000;
-/// Number of delivered messages that are kept for each webhook. The same limit applies separately to failed ones.
+/// Number of successful deliveries that are kept for each webhook. The same limit applies separately to failed deliveries.
 pub const LOGGED_MAX: u64 = 1_000;
 
-/// A command that concerns a webhook.
+/// A command that changes a webhook or its deliveries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WebhookChange {
@@ -27,9 +28,9 @@ pub enum WebhookChange {
     Put { webhook: Webhook, rotate_secret: bool },
     /// Removes a webhook and its deliveries.
     Remove { id: String },
-    /// Queues a delivery again. Without a number, this applies to all pending and failed deliveries.
+    /// Requeues a delivery. If `number` is None, requeues all pending and failed deliveries.
     Redeliver { id: String, number: Option<u64> },
-    /// Records a result, provided that the delivery's attempt count still equals `attempts`.
+    /// Records the result of an attempt to send a delivery. Has no effect unless the delivery's attempt count still equals `attempts`.
     RecordAttempt { id: String, number: u64, attempts: u32, result: SendResult },
 }
 
@@ -49,7 +50,7 @@ impl WebhookChange {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WebhookRow {
     pub webhook: Webhook,
-    /// Number of stored deliveries in each of `DeliveryState::ALL`.
+    /// Number of stored deliveries in each state, in the order of `DeliveryState::ALL`.
     pub counts: [u64; 3],
 }
 
@@ -81,7 +82,7 @@ impl Kitchen {
         DeliveryState::ALL.into_iter().find_map(|state| self.deliveries.get(&(id.to_owned(), state, number)))
     }
 
-    /// Queues the order's status for each webhook that may see the order.
+    /// Queues one delivery for each webhook that is allowed to see the order. The delivery reports the order's status.
     pub(crate) fn queue_deliveries(&mut self, order: &Order) {
         let receivers =
             self.webhooks().map(|row| &row.webhook).filter(|w| w.shop.is_none() || w.shop == order.placed_by);
@@ -125,7 +126,7 @@ impl Kitchen {
             return Ok(Reply::Unchanged);
         }
         if known.is_some_and(|row| row.webhook.shop != webhook.shop) {
-            // The new shop must not receive the deliveries of the old one.
+            // The webhook now belongs to a different shop, which must not receive deliveries that were meant for the old one.
             self.remove_webhook(&webhook.id)?;
         }
         let counts = self.webhooks.get(&webhook.id).map_or([0; 3], |row| row.counts);

@@ -1,14 +1,14 @@
-//! A black-and-white picture, and its file formats.
+//! A monochrome bitmap and its file encodings.
 
 /// Width in dots.
 pub const WIDTH: usize = 800;
 /// Minimum height in dots.
 pub const HEIGHT: usize = 600;
 const ROW_BYTES: usize = WIDTH / 8;
-/// Blank rows below the last dot.
+/// Number of blank rows below the lowest black dot.
 const BOTTOM_MARGIN: usize = 12;
 
-/// One bit for each dot, row by row. A set bit is black.
+/// One bit per dot, stored row by row. A set bit is black.
 pub struct Bitmap(Vec<u8>);
 
 impl Bitmap {
@@ -20,7 +20,7 @@ impl Bitmap {
         self.0.len() / ROW_BYTES
     }
 
-    /// Blackens a rectangle. The picture grows downwards if necessary.
+    /// Fills a rectangle with black. The bitmap grows downwards if necessary.
     pub(crate) fn fill_box(&mut self, left: usize, top: usize, width: usize, height: usize) {
         self.0.resize(self.height().max(top + height + BOTTOM_MARGIN) * ROW_BYTES, 0);
         for y in top..top + height {
@@ -41,7 +41,7 @@ impl Bitmap {
         file
     }
 
-    /// A graphic field holds at most 99,999 bytes, so a long label has several.
+    /// Encodes the bitmap as ZPL. A graphic field holds at most 99,999 bytes, so a long label is split into several fields.
     pub fn encode_zpl(&self) -> String {
         let format_field = |(n, band): (usize, &[u8])| {
             let hex: String = band.iter().map(|byte| format!("{byte:02X}")).collect();

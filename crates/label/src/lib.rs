@@ -1,7 +1,7 @@
-//! Draws the label for a pizza box: 100 x 75 mm at 8 dots per mm (203 dpi). The kitchen's API calls it.
+//! Draws the label for a pizza box: 100 x 75 mm at 8 dots per mm (203 dpi). Used by the kitchen's API.
 //!
-//! PNG and ZPL contain the same bitmap, so a printer never interprets text as a command and needs no fonts. Text is never truncated,
-//! because a note may mention an allergy. It is scaled down instead and, as a last resort, the label is made longer.
+//! The PNG and ZPL outputs contain the same bitmap, so a printer needs no fonts and never interprets text as a command. Text is never
+//! truncated, because a note may mention an allergy. Instead, the text is scaled down and, as a last resort, the label is made longer.
 
 mod bitmap;
 mod text;
@@ -15,10 +15,11 @@ use text::Pen;
 const MARGIN: usize = 24;
 /// Width and height of the area for the QR code, including its quiet zone.
 const CODE_SIZE: usize = 224;
-/// Text scales for the number, for the name and dish, and for the details. The first set that fits is used.
+/// Candidate text sizes, largest first. Each candidate has three scale factors: one for the order number, one for the guest's name and the
+/// dish, and one for the details. The first candidate whose text fits on the label is used.
 const SCALES: [[usize; 3]; 4] = [[7, 3, 3], [7, 3, 2], [4, 2, 2], [4, 2, 1]];
 
-/// The content of a label. Empty texts are omitted.
+/// The content of a label. Empty fields are omitted.
 #[derive(Clone, Debug, Default)]
 pub struct Label {
     pub number: String,
@@ -30,7 +31,7 @@ pub struct Label {
     pub extras: String,
     pub notes: Vec<String>,
     pub allergens: Vec<String>,
-    /// Content of the QR code. A code that exceeds the format's capacity is omitted.
+    /// Content of the QR code. If it is too long to encode, the QR code is omitted.
     pub code: String,
 }
 
@@ -59,7 +60,7 @@ impl Label {
         pen.bitmap
     }
 
-    /// A recipe without tags may still contain allergens, so the label never says "none".
+    /// Returns the allergen text for the label. A recipe that declares no allergens may still contain some, so the label never says "none".
     fn describe_allergens(&self) -> String {
         format!(
             "Allergens: {}",

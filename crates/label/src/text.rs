@@ -15,7 +15,7 @@ const GLYPH_HEIGHT: usize = 16;
 /// Writes paragraphs from top to bottom.
 pub struct Pen {
     pub bitmap: Bitmap,
-    /// Top of the next line, in dots.
+    /// Vertical position of the top of the next line, in dots.
     pub top: usize,
     /// Maximum width of a line, in dots.
     pub width: usize,
@@ -27,7 +27,7 @@ impl Pen {
         Self { bitmap: Bitmap::new(), top: MARGIN / 2, width, font: Box::new(Unifont::open()) }
     }
 
-    /// Returns the largest scale at which the text fits into one line.
+    /// Returns the largest scale at which the text fits on one line.
     pub fn fit_scale(&mut self, text: &str) -> usize {
         self.width / self.measure_text(text).max(1)
     }
@@ -45,7 +45,7 @@ impl Pen {
         self.write_paragraph(text, scale, scale + scale.div_ceil(2));
     }
 
-    /// `stroke` is the width of a vertical stroke, in dots.
+    /// Draws a paragraph. `stroke` is the width of a glyph's vertical strokes, in dots.
     fn write_paragraph(&mut self, text: &str, scale: usize, stroke: usize) {
         let text = ar_reshaper::reshape_line(text.nfc().filter(|c| is_visible(*c)).collect::<String>());
         let directions = ParagraphBidiInfo::new(&text, None);
@@ -62,7 +62,7 @@ impl Pen {
         }
     }
 
-    /// Breaks at spaces where possible.
+    /// Splits the text into lines, breaking at spaces where possible.
     fn break_lines(&mut self, text: &str, width_max: usize) -> Vec<Range<usize>> {
         let (mut lines, mut start, mut width) = (Vec::new(), 0, 0);
         for (at, c) in text.char_indices() {

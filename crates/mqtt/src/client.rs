@@ -25,7 +25,7 @@ const INFLIGHT_MAX: u16 = 256;
 pub struct Client {
     /// Publishes and acknowledges messages.
     pub publisher: Publisher,
-    /// Events of the connection, in order. The last one is `Event::Ended`.
+    /// Connection events, in order. The last one is `Event::Ended`.
     pub events: Events,
 }
 
@@ -43,7 +43,8 @@ impl Client {
         Ok(Self { publisher: Publisher { client, connected }, events: Events::new(receiver, task) })
     }
 
-    /// Sends the queued messages and disconnects, so that the broker does not publish the will. Takes at most `2 * timeout`.
+    /// Sends the queued messages and disconnects cleanly, so that the broker does not publish the will message. Takes at most
+    /// `2 * timeout`.
     pub async fn close(mut self, timeout: Duration) {
         if self.publisher.client.disconnect_with_timeout(timeout).await.is_ok() {
             let _ = tokio::time::timeout(timeout, async { while self.events.next().await.is_some() {} }).await;
@@ -124,7 +125,8 @@ fn mqtt_options(options: &Options) -> Result<MqttOptions, Error> {
     mqtt.set_keep_alive(u16::try_from(options.keep_alive.as_secs()).unwrap_or(u16::MAX).max(1));
     mqtt.set_connect_timeout(options.connect_timeout);
     mqtt.set_max_packet_size(Some(PACKET_BYTES_MAX));
-    // The library reserves this many slots for unacknowledged messages, and scans all of them at every flush. The default is 65,535.
+    // The library reserves one slot per allowed in-flight message, and scans all the slots at every flush. Its default limit is 65,535, so
+    // set a lower one.
     mqtt.set_outgoing_inflight_upper_limit(INFLIGHT_MAX);
     let mut network = mqtt.network_options();
     network.set_tcp_nodelay(true);

@@ -1,4 +1,4 @@
-//! The background task that drives a connection and emits its events. It ends at the first error and never reconnects.
+//! The background task that drives a connection and emits its events. It exits on the first error and never reconnects.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -39,7 +39,7 @@ pub struct Message {
 }
 
 impl Message {
-    /// Returns the topic. It is empty if it was not valid UTF-8.
+    /// Returns the topic, or an empty string if the topic is not valid UTF-8.
     pub fn topic(&self) -> &str {
         &self.topic
     }

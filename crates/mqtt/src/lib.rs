@@ -1,7 +1,7 @@
 //! An MQTT client that never reconnects.
 //!
-//! A `Client` is one connection. When the connection is lost, the client ends and drops all queued messages. It never resends them on
-//! another connection, so messages queued by a former leader are not delivered later. To reconnect, create a new client.
+//! A `Client` represents a single connection. When the connection is lost, the client shuts down and drops all queued messages. It never
+//! resends them on another connection, so messages queued by a former leader are not delivered later. To reconnect, create a new client.
 //!
 //! This crate knows nothing about topics or the kitchen. No other crate uses the MQTT client library directly.
 

@@ -76,7 +76,7 @@ impl Options {
     }
 }
 
-/// Quality of service. Level 2 is not used, because its guarantee ends at the broker.
+/// Quality of service. Level 2 is not used, because it guarantees exactly-once delivery only to the broker, and not end to end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Qos {
     /// QoS 0.

@@ -13,7 +13,7 @@ pub const PUBLIC: u32 = 0o644;
 /// Replaces or creates a file. The mode is set before any content is written.
 pub fn replace(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<()> {
     let new = path.with_added_extension("new");
-    // An interrupted call may have left this file behind with a different mode.
+    // An earlier, interrupted call may have left this temporary file behind, and the file may have a different mode.
     match fs::remove_file(&new) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -24,17 +24,18 @@ pub fn replace(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<
     rename(&new, path)
 }
 
-/// Creates a directory that only its owner can access. An existing non-empty directory may be shared, so its mode is left unchanged.
+/// Creates a directory that only its owner can access. If the directory already exists and is not empty, its mode is left unchanged,
+/// because it may be shared.
 pub fn create_private_directory(path: &Path) -> io::Result<()> {
     fs::create_dir_all(path)?;
     if fs::read_dir(path)?.next().is_none() {
-        // This fails for a volume that belongs to another user. The volume is still usable.
+        // This fails if the directory is a volume owned by another user. Ignore the error, because the volume is still usable.
         let _ = fs::set_permissions(path, Permissions::from_mode(fs::metadata(path)?.permissions().mode() & !0o077));
     }
     Ok(())
 }
 
-/// Returns true if users other than the owner and the group have access.
+/// Returns true if the file is accessible to users other than its owner and group.
 pub fn is_public(path: &Path) -> bool {
     fs::metadata(path).is_ok_and(|file| file.permissions().mode() & 0o007 != 0)
 }

@@ -1,8 +1,8 @@
-//! Accepts a limited number of TCP connections. The HTTP server and the embedded broker use it.
+//! A TCP listener with a connection limit, used by the HTTP server and the embedded broker.
 //!
-//! A new connection never waits for a timeout. If the listener is full, it closes another connection to make room. It picks the owner
-//! with the most connections, then that owner's address with the most connections, and then the oldest connection. A client that
-//! hoards connections therefore loses its own, even if it shares its address with other clients.
+//! A new connection never has to wait for an old one to time out. At the limit, the listener closes an existing connection to make room. It
+//! picks the client (`Owner`) with the most connections, then that client's busiest address, and then the oldest connection from that
+//! address. A client that hoards connections therefore loses its own connections first, even if it shares its address with other clients.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -16,14 +16,16 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
 
-/// Weight of a silent connection, relative to all others. The weight is finite, because every new connection is silent at first and
-/// needs time for its handshake.
+/// Weight of a silent connection. The listener uses these weights to find the client with the most connections. A connection is silent
+/// until it has completed a request or a login; after that, its weight is 1.
+///
+/// Always evicting silent connections first would not work: every new connection starts out silent, and needs time for its handshake.
 const SILENT_WEIGHT: usize = 8;
 
 /// Length of the kernel's queue of new connections. If the queue overflows, a client has to wait a second before it retries.
 const BACKLOG: u32 = 4_096;
 
-/// A listener with a limit on its open connections.
+/// A listener that limits the number of open connections.
 #[derive(Debug)]
 pub struct Listener {
     socket: TcpListener,
@@ -84,7 +86,7 @@ impl Listener {
     }
 }
 
-/// The right to keep one connection open.
+/// A permit for one open connection.
 #[derive(Debug)]
 pub struct Permit {
     _permit: OwnedSemaphorePermit,
@@ -97,7 +99,7 @@ impl Permit {
         self.slot.clone()
     }
 
-    /// Runs `connection`. Drops it and returns None if the listener needs room.
+    /// Runs `connection`. If the listener evicts the connection to make room, drops it and returns None.
     pub async fn run<T>(self, connection: impl Future<Output = T>) -> Option<T> {
         self.evicted.run_until_cancelled(connection).await
     }
@@ -109,7 +111,7 @@ impl Drop for Permit {
     }
 }
 
-/// A handle for telling the listener about a connection's owner.
+/// A handle used to tell the listener which client owns a connection.
 #[derive(Clone, Debug)]
 pub struct Slot {
     table: Arc<Mutex<Table>>,
@@ -123,7 +125,7 @@ impl Slot {
         self.address
     }
 
-    /// Counts the connection against `owner`. A connection keeps its first named owner.
+    /// Counts the connection against `owner`. Once a connection has a named owner, that owner never changes.
     pub fn assign_owner(&self, owner: Owner) {
         let mut table = self.table.lock();
         let is_new = table.owners.get(&self.number).is_some_and(|old| *old != owner && !matches!(old, Owner::Named(_)));
@@ -133,7 +135,7 @@ impl Slot {
     }
 }
 
-/// The open connections, identified by ascending numbers. `groups` contains no empty maps.
+/// The open connections, numbered in the order in which they were accepted. `groups` never contains an empty map.
 #[derive(Debug, Default)]
 struct Table {
     owners: BTreeMap<u64, Owner>,

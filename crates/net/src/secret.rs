@@ -16,7 +16,7 @@ pub fn digest(text: &str) -> String {
     hex(&Sha256::digest(text.as_bytes()))
 }
 
-/// Compares two digests in constant time, so that the duration does not reveal where they differ.
+/// Compares two digests in constant time, so that timing does not reveal where they differ.
 pub fn is_same(one: &str, other: &str) -> bool {
     one.as_bytes().ct_eq(other.as_bytes()).into()
 }

@@ -1,4 +1,4 @@
-//! Handles SIGTERM and SIGINT: the first signal cancels a token, and a second one ends the process immediately.
+//! Handles SIGTERM and SIGINT. The first signal cancels a token, and a second signal terminates the process immediately.
 
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;

@@ -1,8 +1,8 @@
-//! Tracks how many after-oven robots are busy. It does not name them, because any free robot takes the next pizza.
+//! Tracks how many after-oven robots are busy. Individual robots are not tracked, because any free robot can take the next pizza.
 
 use crate::Ms;
 
-/// Busy periods. Their starts and ends are sorted separately.
+/// Busy periods, stored as separate sorted lists of start times and end times.
 #[derive(Clone, Default)]
 pub(crate) struct Capacity {
     starts: Vec<Ms>,
@@ -15,10 +15,10 @@ impl Capacity {
         self.ends.clone_from(&to.ends);
     }
 
-    /// Returns the earliest time at or after `from` at which one of `robots` robots is free for `span`.
+    /// Returns the earliest time at or after `from` at which a robot is free for `span`. `robots` is the total number of robots.
     pub fn find_gap(&self, robots: usize, mut from: Ms, span: Ms) -> Ms {
         let past = self.ends.iter().rposition(|end| *end <= from).map_or(0, |n| n + 1);
-        // All robots are busy from start number n + robots − 1 until end number n.
+        // All robots are busy from `starts[n + robots - 1]` until `ends[n]`.
         for (start, end) in self.starts.iter().skip(past + robots - 1).zip(&self.ends[past..]) {
             if *start >= from + span {
                 break;
@@ -36,7 +36,7 @@ impl Capacity {
     }
 }
 
-/// Searches from the back, where most new times belong.
+/// Inserts a time into a sorted list. Searches from the back, because most new times belong near the end.
 fn insert_sorted(times: &mut Vec<Ms>, time: Ms) {
     let mut n = times.len();
     times.push(time);

@@ -1,10 +1,12 @@
-//! Plans the next pizzas of a kitchen, and samples possible futures. Called by `schedule::outlook` in the `kitchen` crate.
+//! Plans which pizzas a kitchen makes next, and simulates random scenarios to estimate risks and ready times. Called by `schedule::outlook`
+//! in the `kitchen` crate.
 //!
-//! This crate is part of the replicated state machine. It uses only integers and a seeded generator, and counts its steps instead
-//! of reading a clock. Any change to its results, even to a constant, needs a new rules version.
+//! This crate is part of the replicated state machine. It uses only integers and a seeded random number generator, and limits its work by
+//! counting steps rather than reading a clock. Any change that affects its results, including a change to a constant, requires a new rules
+//! version.
 //!
-//! Reading order: `line` (the input), `decision` (the output), `timeline` (the times of a plan), `cost` and `search` (a better
-//! plan), `futures` (the risk of a load), `forecast` (quotes).
+//! Suggested reading order: `line` (input), `decision` (output), `timeline` (timing of a plan), `cost` and `search` (optimisation),
+//! `futures` (risk of loading a pizza), `forecast` (quotes).
 
 mod capacity;
 mod cost;

@@ -1,10 +1,11 @@
-//! The `cluster` member, which names the sender of every message from a controller. It is added before the signature.
+//! The `cluster` JSON field, which identifies the sending cluster. A controller adds this field to every message before signing the
+//! message.
 
 use serde::Deserialize;
 
 use super::{ClusterId, Cmd, Payload};
 
-/// Returns `payload`, a non-empty JSON object, with the sender's cluster ID if there is one.
+/// Adds the sender's cluster ID, if any, to `payload` and returns the result. `payload` must be a non-empty JSON object.
 pub fn add_sender(payload: &[u8], cluster: Option<ClusterId>) -> Vec<u8> {
     match cluster.zip(payload.strip_suffix(b"}")) {
         Some((id, members)) => [members, format!(",\"cluster\":\"{id}\"}}").as_bytes()].concat(),
@@ -12,12 +13,12 @@ pub fn add_sender(payload: &[u8], cluster: Option<ClusterId>) -> Vec<u8> {
     }
 }
 
-/// Returns the sender's cluster ID. Clusters have none before rules version 5.
+/// Returns the sender's cluster ID. Before rules version 5, clusters have no ID.
 pub fn read_sender(payload: &[u8]) -> Option<ClusterId> {
     #[derive(Deserialize)]
     struct Sender {
         cluster: Option<ClusterId>,
     }
-    // All messages from controllers have the same limit.
+    // All messages from controllers have the same size limit.
     (payload.len() <= Cmd::BYTES_MAX).then(|| serde_json::from_slice::<Sender>(payload).ok()?.cluster)?
 }

@@ -1,4 +1,5 @@
-//! `cmd` and `all/cmd`: instructions. In memory, an `Op` contains its task; in JSON, `op` and `task` are separate fields.
+//! Instructions, which are published on the `cmd` and `all/cmd` topics. In Rust, the task is stored inside the `Op`. In JSON, `op` and
+//! `task` are separate fields.
 
 use serde::{Deserialize, Serialize};
 
@@ -27,9 +28,9 @@ pub struct Cmd {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "instructions are few and short-lived, and most of them contain a task")]
 pub enum Op {
-    /// Start a task once a lease lists this instruction.
+    /// Start a task as soon as this instruction is listed in a start lease.
     TaskStart(TaskStart),
-    /// Cancel a task, if the cancel class of its action allows it.
+    /// Cancel a task, if the action's cancellation class allows it.
     TaskCancel(Attempt),
     /// Start no new tasks, and pause running tasks that can be paused.
     Hold,
@@ -37,7 +38,7 @@ pub enum Op {
     Resume,
     /// Send the complete state.
     StateGet,
-    /// Send the facts.
+    /// Send the device's `facts` message.
     FactsGet,
     /// Change settings.
     ConfigSet(Setting),
@@ -45,9 +46,9 @@ pub enum Op {
     Selftest,
     /// Forget this attempt: the controller has recorded how it ended.
     Ack(Attempt),
-    /// Oven: switch off the heat in this slot, and end any bake in it.
+    /// For ovens: switch off the heat in this slot, and stop any bake that is running there.
     HeatOff(Lane),
-    /// A person has emptied this lane.
+    /// Record that a person has emptied this lane.
     LaneClear(Lane),
     /// An operation that this protocol version does not define. The device refuses it.
     Unknown(String),
@@ -93,10 +94,11 @@ pub struct TaskStart {
     pub lane: Lane,
     /// Parameters of the action.
     pub params: Params,
-    /// Time limit for starting the task, in milliseconds after acceptance. After that, the task becomes EXPIRED. Default: `ttl_ms`.
+    /// Time limit for starting the task, in milliseconds after acceptance. If the task has not started by then, it becomes EXPIRED.
+    /// Default: `ttl_ms`.
     pub start_within_ms: Option<Millis>,
-    /// Time limit for the task, in milliseconds after its start. After that, the device stops the task itself. Default: `max_ms` in the
-    /// facts.
+    /// Maximum run time of the task, in milliseconds. If the task runs longer, the device stops it without waiting for an instruction.
+    /// Default: `max_ms` in the device's facts.
     pub max_ms: Option<Millis>,
     /// Condition that must be met before the task starts.
     pub after: Option<After>,
@@ -109,7 +111,7 @@ pub enum After {
     /// For ovens: the slot has been loaded. Example: `{"ev": "LOADED", "lane": 0}`
     Event {
         ev: Event,
-        /// Slot of the oven.
+        /// Oven slot.
         lane: Lane,
     },
     /// For robots: a delay has passed since the task was accepted. Example: `{"ms": 1000}`
@@ -140,12 +142,14 @@ pub struct Setting {
     /// Heartbeat interval in milliseconds, from 50 to 10,000.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hb_ms: Option<Millis>,
-    /// Grace period for starting a task with an `after` condition once its last lease expires. At most 600,000 ms.
+    /// Grace period that begins when the last lease expires. During this period, a task with an `after` condition may still start. At most
+    /// 600,000 ms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub orphan_ms: Option<Millis>,
 }
 
-/// `all/cmd`: HOLD or RESUME for the kitchen or one zone. It arrives sooner than the `held` flag of the next lease.
+/// `all/cmd`: HOLD or RESUME for the kitchen or one zone. Devices also learn of a hold from the `held` flag in their next lease, but this
+/// message reaches them sooner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllCmd {
     /// Instruction ID.

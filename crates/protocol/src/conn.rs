@@ -1,20 +1,20 @@
-//! Presence messages: `conn` reports whether a device is connected, and `ctl/leader` announces the node in charge. Both are retained.
-//! `conn` is also a device's MQTT will message. Controllers have no will.
+//! Presence messages: `conn` reports whether a device is connected, and `ctl/leader` announces the node in charge. Both are retained
+//! messages. A device also uses `conn` as its MQTT will message. Controllers do not set a will message.
 
 use serde::{Deserialize, Serialize};
 
 use super::id::boot;
 use brigade_types::{Epoch, NodeId};
 
-/// `conn`: connection status of a device. The device sends it after connecting and before a graceful disconnect. The broker sends it as
-/// the will message.
+/// `conn`: connection status of a device. The device sends this message after connecting and before a graceful disconnect. If the
+/// connection is lost, the broker sends it as the device's will message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conn {
     /// Boot ID, chosen at random at power-up.
     #[serde(with = "boot")]
     pub boot: u64,
-    /// Connection counter, reset at boot. The will message carries the same number, so receivers can ignore a stale will that arrives
-    /// after a newer ONLINE.
+    /// Connection counter, reset at boot. A will message carries the number of the connection for which it was set. Receivers can therefore
+    /// ignore a stale will message that arrives after the ONLINE message of a newer connection.
     pub n: u64,
     pub st: ConnState,
 }

@@ -5,13 +5,13 @@ use super::topic::Leaf;
 /// Why a topic or payload could not be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// The topic does not belong to `brigade/v1/…`.
+    /// The topic is not under `brigade/v1/…`.
     #[error("{topic:?} is not a brigade/v1 topic")]
     Topic {
         /// The topic, truncated to 200 characters.
         topic: String,
     },
-    /// The payload exceeds the size limit of its leaf.
+    /// The payload exceeds the size limit for its topic.
     #[error("{leaf} has {bytes} bytes, but at most {bytes_max} are allowed")]
     TooLarge {
         leaf: Leaf,
@@ -20,7 +20,7 @@ pub enum Error {
         /// Size limit.
         bytes_max: usize,
     },
-    /// The payload is not valid JSON, or does not have the structure that its leaf requires.
+    /// The payload is not valid JSON, or does not have the structure required for its topic.
     #[error("{leaf} can't be read: {why}")]
     Form {
         leaf: Leaf,

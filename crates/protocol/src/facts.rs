@@ -26,16 +26,16 @@ pub struct Facts {
     /// Heartbeat interval, in milliseconds.
     #[serde(default = "hb_ms_default")]
     pub hb_ms: Millis,
-    /// Grace period for starting a task with an `after` condition once its last lease expires, in milliseconds.
+    /// Grace period after the last lease expires, in milliseconds. A task with an `after` condition may still start during this period.
     #[serde(default = "orphan_ms_default")]
     pub orphan_ms: Millis,
-    /// Cameras: stages that the camera can inspect (`prep`, `bake`, `finish`).
+    /// Stages that a camera can inspect (`prep`, `bake`, `finish`). Applies only to cameras.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stages: Vec<Id>,
     /// The belt, if the device is a conveyor oven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conveyor: Option<Conveyor>,
-    /// Public keys that the device verifies signatures with. Empty if the device obeys unsigned messages.
+    /// Public keys that the device uses to verify signatures. Empty if the device accepts unsigned messages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub controller_keys: Vec<super::signature::PublicKey>,
 }

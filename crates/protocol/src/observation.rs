@@ -1,4 +1,4 @@
-//! `obs`: a camera's early verdict. The final verdict is the result of an `inspect` task.
+//! `obs`: a camera's preliminary verdict. The final verdict is the result of an `inspect` task.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,7 @@ pub struct Observation {
     pub cam: DeviceId,
     /// Age of the observation when it was sent, in milliseconds. Unlike a timestamp, an age does not require synchronized clocks.
     pub ago_ms: Millis,
-    /// ID of the inspected device.
+    /// ID of the device at which the pizza was inspected.
     pub station: Id,
     /// ID of the pizza, if the camera can identify it.
     #[serde(default, skip_serializing_if = "Option::is_none")]

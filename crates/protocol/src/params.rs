@@ -39,22 +39,22 @@ pub struct Params {
     /// Lane of `station` that holds the pizza (`inspect`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lane: Option<Lane>,
-    /// Stage to inspect: `prep`, `bake` or `finish` (`inspect`).
+    /// Stage to inspect: `prep`, `bake` or `finish`. Used by the `inspect` action.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stage: Option<Id>,
     /// Shelf to use (`shelve`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shelf: Option<Id>,
-    /// Ordered size. This and the following parameters are for `prep`, `bake`, `finish` and `inspect`.
+    /// Size that the guest ordered. This parameter and those below apply to `prep`, `bake`, `finish` and `inspect`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<OptionId>,
-    /// Ordered options.
+    /// Options that the guest ordered.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub options: Vec<Choice>,
-    /// The guest's note for this pizza. It is untrusted text.
+    /// The guest's note for this pizza. Treat it as untrusted input.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// The guest's note for the whole order. It is untrusted text.
+    /// The guest's note for the whole order. Treat it as untrusted input.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order_note: Option<String>,
     /// The recipe's `params`, unchanged.

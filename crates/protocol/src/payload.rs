@@ -33,7 +33,7 @@ macro_rules! payloads {
         }
 
         impl Message {
-            /// Decodes a message that was received on this leaf.
+            /// Decodes a message. `leaf` is the last part of the topic on which it was received.
             pub fn decode(leaf: Leaf, bytes: &[u8]) -> Result<Self, Error> {
                 match leaf {
                     $(Leaf::$leaf => decode::<$payload>(bytes).map(Self::$payload),)*
@@ -47,7 +47,7 @@ macro_rules! payloads {
                 }
             }
 
-            /// Returns the leaf on which the message is sent.
+            /// Returns the last part of the topic on which the message is sent.
             pub fn leaf(&self) -> Leaf {
                 match self {
                     $(Self::$payload(_) => Leaf::$leaf,)*

@@ -14,7 +14,7 @@ use brigade_types::{
 const CODE_LENGTH_MAX: usize = 48;
 /// Maximum length of `detail` in a Report, in characters.
 const DETAIL_LENGTH_MAX: usize = 200;
-/// Plausible temperatures in a kitchen, in tenths of a degree Celsius: from a deep freezer to hotter than any oven.
+/// Plausible temperatures in a kitchen, in tenths of a degree Celsius. The range covers everything from a deep freezer to the hottest oven.
 const TEMPERATURES_DC: std::ops::RangeInclusive<i32> = -500..=10_000;
 
 /// `state`: a device's condition, tasks and contents. A task stays listed until the controller acknowledges its result.
@@ -23,9 +23,9 @@ pub struct State {
     /// Boot ID, chosen at random at power-up.
     #[serde(with = "boot")]
     pub boot: u64,
-    /// Revision, which increases by one with every change within a boot.
+    /// Revision number. It increases by one with every change, and is reset when the device reboots.
     pub rev: u64,
-    /// Operating mode: whether the controller or a person is allowed to move the device.
+    /// Operating mode. It determines whether the device is operated by the controller or by a person.
     pub mode: Mode,
     pub cond: Condition,
     /// True while the emergency stop is engaged; cleared on reset.
@@ -47,12 +47,12 @@ pub struct State {
     pub telem: Option<serde_json::Map<String, serde_json::Value>>,
 }
 
-/// Protects the device from instructions sent in earlier tenures.
+/// Fencing state, which the device uses to reject instructions from former leaders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fence {
     /// Highest epoch that the device has seen; 0 if none.
     pub epoch: Epoch,
-    /// Cluster that the device obeys. None if it has not chosen one, or does not compare cluster IDs.
+    /// Cluster that the device obeys. None if the device has not chosen a cluster or does not check cluster IDs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ClusterId>,
 }
@@ -71,10 +71,10 @@ pub struct TaskLine {
     /// Task ID and attempt number (`id`, `att`).
     #[serde(flatten)]
     pub attempt: Attempt,
-    /// Missing if a cancellation arrived before the task itself.
+    /// Pizza ID. Omitted if a cancellation arrived before the task itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pizza: Option<Id>,
-    /// Missing if a cancellation arrived before the task itself.
+    /// Action. Omitted if a cancellation arrived before the task itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub act: Option<Act>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -89,12 +89,12 @@ pub struct TaskLine {
     /// Human-readable description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
-    /// Temperature measured during a completed task, in tenths of a degree Celsius. Ovens report the mean ActualTemperature (OPC 30200)
-    /// over the bake; robots report their probe reading. Used only for the food-safety record.
+    /// Temperature measured during the task, in tenths of a degree Celsius. It is reported once the task has ended. Ovens report the mean
+    /// ActualTemperature (OPC 30200) over the bake; robots report their probe reading. Used only for the food-safety record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// Time when the task began, in milliseconds since power-up (the same clock as `hb.up`). If a bake is reported late, this time
-    /// determines how much longer the pizza may stay in the oven.
+    /// Time when the task began, in milliseconds since power-up (the same clock as `hb.up`). If the report of a bake is delayed, the
+    /// kitchen uses this time to work out how much longer the pizza may stay in the oven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_up: Option<Millis>,
     /// Time when the task ended, in milliseconds since power-up.
@@ -193,15 +193,15 @@ impl TaskLine {
 }
 
 impl Fault {
-    /// Returns the pizza that an OVERDUE error refers to, derived from the ID of the bake task.
+    /// Returns the pizza that an OVERDUE error refers to. The pizza's ID is derived from the ID of the bake task.
     fn overdue_pizza(&self) -> Option<PizzaId> {
         let task: TaskId = self.task.as_ref().filter(|_| self.code == "OVERDUE")?.as_str().parse().ok()?;
         Some(task.pizza)
     }
 }
 
-/// Reads hopper levels. Numbers are rounded and clamped, and other values are skipped, so that a broken sensor can't invalidate the
-/// whole state message.
+/// Reads hopper levels. Numbers are rounded down and clamped, and non-numeric values are skipped, so that a broken sensor can't invalidate
+/// the whole state message.
 pub fn read_hoppers(hoppers: &serde_json::Value) -> Amounts {
     let entries = hoppers.as_object().into_iter().flatten();
     let levels = entries.filter_map(|(id, level)| Some((id.parse().ok()?, AMOUNT_MAX.min(level.as_f64()? as u64))));

@@ -9,7 +9,7 @@ use brigade_types::DeviceId;
 /// Last part of a topic, which determines the payload type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Leaf {
-    /// From a device: ONLINE, OFFLINE or LOST. Retained; also used as the will message.
+    /// From a device: ONLINE, OFFLINE or LOST. Retained. The MQTT will message also uses this topic.
     Conn,
     /// From a device: identity and capabilities. Retained.
     Facts,
@@ -17,7 +17,7 @@ pub enum Leaf {
     State,
     /// From a device: a heartbeat, which requests a lease.
     Hb,
-    /// From a camera: an observation with an early verdict.
+    /// From a camera: an observation with a preliminary verdict.
     Obs,
     /// From the controller: the instructions that the device is allowed to start.
     Lease,
@@ -25,7 +25,7 @@ pub enum Leaf {
     Cmd,
     /// From the controller to all devices: HOLD and RESUME.
     AllCmd,
-    /// Retained message from the controller that tells all devices which node is in charge.
+    /// From the controller to all devices: which node is in charge. Retained.
     Leader,
 }
 

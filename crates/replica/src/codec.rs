@@ -1,6 +1,6 @@
 //! Encodes the records that are stored or sent to other replicas: one version byte, then MessagePack with field names.
 //!
-//! Records contain field names, because data without them could be decoded as the wrong type without an error. Invalid input never causes a panic.
+//! Without field names, a record could be silently decoded as the wrong type. Invalid input never causes a panic.
 
 use std::io;
 

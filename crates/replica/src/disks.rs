@@ -1,17 +1,18 @@
 //! Rejects replicas whose data directory has been emptied, replaced or restored from an old copy.
 //!
-//! Such a replica has lost votes and entries that others rely on. It can't detect this itself, but its peers can:
+//! Such a replica has lost votes and entries that others rely on. It can't detect the loss on its own, but its peers can:
 //!
 //! | value | compared with | detects |
 //! |---|---|---|
 //! | disk ID in each request and response | first disk ID seen from this node | an emptied or replaced directory |
 //! | version number of the identity file, which never decreases | highest version number seen from this node | an old copy |
-//! | log entry that a node reports as missing | entries that it acknowledged in the same term | a copy made only a moment ago |
-//! | restore that created the node's log (lineage) | restore that created our log | a replica from before a restore |
+//! | log entry that a node reports as missing | entries that it acknowledged in the same term | a very recent copy |
+//! | restore that created the node's log (lineage) | restore that created our log | a replica that predates a restore |
 //!
-//! Every request also contains the highest version number that the sender has seen from the receiver, so that a replica
-//! with an old copy shuts down before it votes. All of this is stored in the database, except for the acknowledgements,
-//! which matter only in the current term.
+//! Every request also includes the highest version number that the sender has seen from the receiver. This lets the receiver detect that it
+//! is running on an old copy, and shut down before it votes.
+//!
+//! All of these values are stored in the database, except for the acknowledgements, which matter only in the current term.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -29,7 +30,8 @@ use super::store::{Store, key};
 use super::types::Vote;
 use super::wire::Refused;
 
-/// How far the identity file version in a request may lag behind the highest one seen. Allows for reordered requests.
+/// Maximum lag allowed for the identity file version in a request, relative to the highest version seen from the same sender. Some lag is
+/// allowed because requests can arrive out of order.
 const EDITION_LAG_MAX: u64 = 16;
 
 /// The identity that this replica sends to its peers.
@@ -54,13 +56,14 @@ pub(crate) struct Disks {
 struct Known {
     disks: BTreeMap<NodeId, String>,
     editions: BTreeMap<NodeId, u64>,
-    /// Node IDs that other members have seen in use.
+    /// Node IDs that other members have reported as already used.
     used_ids: BTreeSet<NodeId>,
-    /// ID of the restore that created this log. Empty if the kitchen has never been restored.
+    /// The lineage: the ID of the restore that created this log. Empty if the kitchen has never been restored.
     lineage: String,
-    /// Nodes that were rejected because of their lineage. Each of them is logged only once.
+    /// Nodes that were rejected because their lineage differs from ours. They are remembered so that each node's rejection is logged only
+    /// once.
     strangers: BTreeSet<NodeId>,
-    /// Latest acknowledgement from each node to this leader, as (term, highest index in that term).
+    /// Latest acknowledgement that this leader has received from each node, as (term, highest index in that term).
     acknowledged: BTreeMap<NodeId, (u64, u64)>,
 }
 
@@ -90,18 +93,19 @@ impl Disks {
         self.known().editions.get(&node).copied().unwrap_or(0)
     }
 
-    /// Returns the node IDs that belong to a disk, including those of former members.
+    /// Returns all node IDs known to have been used, including those of former members.
     pub fn list_used_ids(&self) -> BTreeSet<NodeId> {
         let known = self.known();
         known.disks.keys().chain(&known.used_ids).copied().chain([self.own.node]).collect()
     }
 
-    /// Stores the node IDs that another member has seen in use. Some of those nodes may have left before this replica joined.
+    /// Stores node IDs that, according to another member, have already been used. They may include the IDs of nodes that left the cluster
+    /// before this replica joined.
     pub fn add_used_ids(&self, ids: &BTreeSet<NodeId>) {
         let mut known = self.known();
         if !ids.is_subset(&known.used_ids) {
             known.used_ids.extend(ids);
-            // This fails only if the replica is stopping.
+            // This fails only if the replica is shutting down.
             let _ = self.store_known(&known, false);
         }
     }
@@ -117,7 +121,7 @@ impl Disks {
     }
 
     /// Rejects requests from replicas with a different lineage, because their logs may contain entries that ours lacks. An empty replica
-    /// adopts the lineage of its first caller.
+    /// adopts the lineage of the first peer that contacts it.
     pub fn admit_lineage(&self, node: NodeId, theirs: &str) -> Result<(), Refused> {
         let mut known = self.known();
         if known.lineage == theirs {
@@ -136,7 +140,7 @@ impl Disks {
         Err(refused)
     }
 
-    /// Accepts a request only if the node's disk ID and version number are consistent with its earlier requests.
+    /// Accepts a request only if the node's disk ID and identity file version are consistent with its earlier requests.
     pub fn check_request(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
         let seen = self.edition_of(node);
         if edition + EDITION_LAG_MAX < seen {
@@ -145,8 +149,9 @@ impl Disks {
         self.check_response(node, disk, edition)
     }
 
-    /// Rejects a response if the node's disk ID has changed. The version number needs no check: the request contained
-    /// the highest one seen, and a replica with an old copy shuts down instead of responding.
+    /// Rejects a response if the node's disk ID has changed. There is no need to check the identity file version, because our request
+    /// included the highest version that we have seen. A replica running on an old copy of its data would have shut down instead of
+    /// responding.
     pub fn check_response(&self, node: NodeId, disk: &str, edition: u64) -> Result<(), Refused> {
         let mut known = self.known();
         if known.disks.get(&node).is_some_and(|first| first != disk) {
@@ -161,20 +166,21 @@ impl Disks {
         self.store_known(&known, is_new)
     }
 
-    /// Stores the known disk IDs and version numbers. Syncs only if a disk is new, so version numbers may be slightly
-    /// too low after a power failure. This is harmless.
+    /// Persists the disk ID and identity file version of each peer. The write is synced only if it adds a new disk ID. After a power
+    /// failure, the stored versions may therefore be slightly out of date, which is harmless.
     fn store_known(&self, known: &Known, is_new: bool) -> Result<(), Refused> {
         let store = self.store.upgrade().ok_or(Refused::Stopped)?;
         let mut batch = WriteBatch::default();
         store.put_meta(&mut batch, key::PEER_DISKS, &known.disks);
         store.put_meta(&mut batch, key::PEER_EDITIONS, &known.editions);
         store.put_meta(&mut batch, key::USED_IDS, &known.used_ids);
-        // `Store` reports a failed write as fatal.
+        // If the write fails, `Store` raises a fatal error itself.
         let kept = if is_new { store.write_synced(batch) } else { store.write(batch) };
         kept.map_err(|_| Refused::Stopped)
     }
 
-    /// Stops this replica if a peer has seen a newer version of its identity file, which means that the data directory is stale.
+    /// Stops this replica if a peer has seen a newer version of this replica's identity file. In that case, the local data directory is an
+    /// old copy.
     pub fn check_seen_edition(&self, seen: u64) -> Result<(), Refused> {
         let (node, edition) = (self.own.node, self.own_edition());
         if seen <= edition {
@@ -192,9 +198,9 @@ impl Disks {
         *last = if last.0 == term { (term, index.max(last.1)) } else { (term, index) };
     }
 
-    /// Handles a node's report that its log lacks an entry. If the node acknowledged that entry in this term, its data
-    /// directory is an old copy. In this case, the recorded version number is increased, so that the node shuts down at
-    /// the next request. Without this check, openraft would panic on the leader.
+    /// Handles a node's report that an entry is missing from its log. If the node has already acknowledged that entry in this term, its
+    /// data directory must be an old copy. In that case, this method increments the identity file version recorded for the node. The node
+    /// sees the higher version in the next request, and shuts down. Without this check, openraft would panic on the leader.
     pub fn check_missing_entry(&self, node: NodeId, term: u64, index: u64) -> Result<(), Refused> {
         let mut known = self.known();
         if known.acknowledged.get(&node).is_none_or(|last| last.0 != term || last.1 < index) {

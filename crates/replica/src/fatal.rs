@@ -1,7 +1,7 @@
 //! Fail-stop handling: records the replica's first fatal error.
 //!
-//! This module does not end the process. The program watches for the error and exits with `EXIT_CODE`. The error is
-//! never cleared, because a failed sync must not be retried.
+//! This module does not terminate the process. The program watches for the error and exits with `EXIT_CODE`. The error is never cleared,
+//! because a failed sync must not be retried.
 
 use std::sync::Arc;
 
@@ -44,7 +44,7 @@ impl Fatal {
         self.0.subscribe()
     }
 
-    /// Returns `result` unchanged. If it is an error, calls `raise` with it.
+    /// Calls `raise` if `result` is an error, and returns `result` unchanged.
     pub fn check<T, E: std::fmt::Display>(&self, doing: &str, result: Result<T, E>) -> Result<T, E> {
         if let Err(error) = &result {
             self.raise(format!("{doing}: {error}"));
@@ -53,7 +53,8 @@ impl Fatal {
     }
 }
 
-/// A guard that calls `raise` if it is dropped during a panic. Needed because openraft does not report that its worker has ended.
+/// A guard that calls `raise` if the guard is dropped during a panic. It is needed because openraft does not report that its worker has
+/// exited.
 pub(crate) struct PanicGuard(pub Fatal, pub &'static str);
 
 impl Drop for PanicGuard {

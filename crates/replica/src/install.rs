@@ -1,8 +1,9 @@
-//! Replaces the rows in the database with those of a snapshot. If a crash interrupts the installation, the next start completes it.
+//! Replaces the rows in the database with those from a snapshot. If a crash interrupts the installation, it is completed at the next
+//! startup.
 //!
-//! Once the snapshot file is complete, verified and on disk, its name is written to `meta` as a marker. The batch that
-//! sets the applied index also removes the marker. If a replica finds the marker at startup, it repeats the whole
-//! installation from the file. Unchanged rows stay in place, so readers of the archive never see a gap.
+//! Once the snapshot file is complete, verified and on disk, its name is written to `meta` as a marker. The batch that sets the applied
+//! index also removes the marker. If a replica finds the marker at startup, it repeats the whole installation from the file. Unchanged rows
+//! stay in place, so readers of the archive never see a gap.
 
 use std::io;
 
@@ -20,7 +21,7 @@ use super::types::SnapshotMeta;
 
 const BATCH_BYTES_MAX: usize = 1 << 20;
 
-/// Checks a received snapshot, installs it, and returns its kitchen.
+/// Verifies and installs a received snapshot, and returns the resulting kitchen state.
 pub(crate) fn install(
     store: &Store,
     shelf: &Shelf,
@@ -37,7 +38,7 @@ pub(crate) fn install(
     load_kitchen(store)
 }
 
-/// Completes an installation that a crash interrupted. Called at startup.
+/// Completes an installation that was interrupted by a crash. Called at startup.
 pub(crate) fn resume(store: &Store, shelf: &Shelf) -> io::Result<()> {
     match store.meta::<String>(key::INSTALLING)? {
         Some(name) => replace_rows(store, shelf, &name),

@@ -1,6 +1,6 @@
 //! Creates the cluster, and hands over leadership on request.
 //!
-//! openraft runs the elections. This module acts only when it is called.
+//! Elections are handled by openraft. This module has no background tasks.
 
 use std::time::Duration;
 
@@ -15,9 +15,9 @@ use super::node::RaftNode;
 use super::types::RaftMetrics;
 
 impl RaftNode {
-    /// Creates the cluster if this node has the lowest ID of the configured peers and has never stored anything.
-    /// Returns true if this call created it. Safe to call on every node at every start: only one node creates the
-    /// cluster, and an existing cluster is not changed.
+    /// Creates the cluster, provided that this node has the lowest ID among the configured peers and its storage is empty. Returns true if
+    /// this call created the cluster. Safe to call on every node at every start: only one node creates the cluster, and an existing cluster
+    /// is not changed.
     pub async fn bootstrap(&self) -> Result<bool, Error> {
         let failed = |e: &dyn std::fmt::Display| Error::Raft(e.to_string());
         let peers = &self.options().peers;
@@ -34,11 +34,11 @@ impl RaftNode {
         }
     }
 
-    /// Hands leadership to `to`, or to the most up-to-date voter that is allowed to take charge. Returns the new leader.
+    /// Transfers leadership to `to`, or to the most up-to-date voter that is allowed to take charge. Returns the new leader.
     ///
-    /// openraft may accept the request and do nothing. This method therefore waits until another node leads, and tries
-    /// the next voter if this does not happen. After the first attempt, this node accepts no entries and sends no
-    /// heartbeats. If no node takes over, the others elect a leader when this node's lease ends.
+    /// openraft may accept the request without acting on it. This method therefore waits for another node to become the leader, and tries
+    /// the next voter if none does. After the first attempt, this node stops accepting entries and sending heartbeats. If all attempts
+    /// fail, the other nodes elect a leader once this node's lease has expired.
     pub async fn transfer_leadership(&self, to: Option<NodeId>) -> Result<NodeId, TransferError> {
         let metrics = self.metrics();
         if !self.is_leading() {
@@ -54,7 +54,7 @@ impl RaftNode {
         Err(TransferError::TimedOut)
     }
 
-    /// Waits until another node is the leader, and returns its ID. Times out with None after `3 * election_max_ms`.
+    /// Waits until another node is the leader, and returns its ID. Returns None if this takes longer than `3 * election_max_ms`.
     async fn wait_for_other_leader(&self) -> Result<Option<NodeId>, TransferError> {
         let limit = Instant::now() + Duration::from_millis(3 * self.options().election_max_ms);
         let mut metrics = self.raft().metrics();

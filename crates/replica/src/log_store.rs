@@ -1,8 +1,8 @@
 //! Stores the Raft log and the vote for openraft.
 //!
-//! Appended entries are written immediately, so that they can be read and sent to followers. `writer` confirms them
-//! after the sync. The newest entries are read from memory (`tail`). This module never syncs. Only openraft reads and
-//! writes through `LogStore`.
+//! Appended entries are written immediately, so that they can be read and sent to followers. This module never syncs. The `writer` thread
+//! syncs the entries, and then confirms them to openraft. The newest entries are read from memory (`tail`). `LogStore` is used only by
+//! openraft.
 
 use std::fmt::Debug;
 use std::io;
@@ -66,8 +66,8 @@ impl LogStore {
     }
 }
 
-/// Returns the last purged log ID and the last log ID. They are equal if the log is empty. Also used at startup, before
-/// a `LogStore` exists.
+/// Returns the ID of the last purged entry and the ID of the last entry in the log. They are equal if the log is empty. This is a free
+/// function, because it is also used at startup, before a `LogStore` exists.
 pub(crate) fn last_log_id(store: &Store) -> io::Result<(Option<LogId>, Option<LogId>)> {
     let purged: Option<LogId> = store.meta(key::PURGED)?;
     let mut options = ReadOptions::default();
@@ -158,7 +158,7 @@ impl RaftLogStorage<Types> for LogStore {
         self.writer.wait(|done| Job::LowerFloor(keep, done)).await?;
         let mut batch = WriteBatch::default();
         batch.delete_range_cf(self.store.cf(LOG), log_key(keep.map_or(0, |index| index + 1)), log_key(u64::MAX));
-        // No sync is needed: the entries that replace these are written later to the same write-ahead log, and are synced.
+        // No sync is needed here. The replacement entries will go to the same write-ahead log, so syncing them also persists this deletion.
         self.store.write(batch)?;
         self.tail.truncate_after(keep);
         Ok(())

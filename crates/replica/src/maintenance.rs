@@ -1,6 +1,6 @@
-//! Puts a node into or out of maintenance. An operator sends the request to the leader, which forwards it to the node.
+//! Turns maintenance mode on or off for a node. An operator sends the request to the leader, which forwards it to the node.
 //!
-//! The node itself stores the setting (`sideline`). The leader only ensures that another node can take charge.
+//! The node stores the setting itself (see `sideline`). The leader only checks that another node can still take charge.
 
 use std::io;
 

@@ -1,7 +1,7 @@
 //! HTTP client for requests to other replicas. It sends one request at a time to each peer, over persistent HTTP/1.1 connections.
 //!
-//! Except for snapshots, Raft requests time out before an election would start. Heartbeats and snapshots have their own
-//! connections, so that neither has to wait for log entries. Failed requests are retried by openraft, not here.
+//! Except for snapshots, Raft requests time out before an election would start. Heartbeats and snapshots have their own connections, so
+//! that they are never queued behind log entries. This module does not retry failed requests; openraft does.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -100,7 +100,8 @@ impl Network {
         &self.contacts
     }
 
-    /// Greets a member at exactly this address. Returns None if the member's release does not support greetings.
+    /// Sends a greeting to a member, using only the given address. Returns None if the member runs a release that does not support
+    /// greetings.
     pub async fn greet(
         &self,
         target: NodeId,
@@ -113,7 +114,7 @@ impl Network {
             Err(PeerRequestError::Status(StatusCode::NOT_FOUND)) => {}
             response => return response.map(Some),
         }
-        // Any web server can return 404. Confirm that this server is the member by sending a request that all releases support.
+        // A 404 could come from any web server. To confirm that this server really is the member, send a request that all releases support.
         match client.send::<u64>(client.request_at(&peer.peer, wire::READ_INDEX), Body::default(), limit).await {
             Ok(_) | Err(PeerRequestError::Refused(Refused::NoReadIndex)) => Ok(None),
             Err(error) => Err(error),
@@ -125,7 +126,7 @@ impl Network {
         self.to(target, peer, &self.heartbeats).call(wire::READ_INDEX, &(), limit).await
     }
 
-    /// Waits until the peer's process ends or announces that it is shutting down.
+    /// Waits until the peer's process exits, or the peer announces that it is shutting down.
     pub async fn wait_for_peer_exit(&self, target: NodeId, peer: &Peer) -> PeerExit {
         self.to(target, peer, &self.heartbeats).wait_for_peer_exit().await
     }
@@ -165,7 +166,7 @@ pub(crate) struct PeerClient {
     node: NodeId,
     target: NodeId,
     scheme: &'static str,
-    /// Used only while `contacts` has no route to the peer.
+    /// Fallback address, used only if `contacts` has no route to the peer.
     address: String,
     contacts: Arc<Contacts>,
     append_deadline: Duration,
@@ -256,7 +257,8 @@ impl PeerClient {
         })
     }
 
-    /// Returns this node's replicated time, or an empty string if time was not measured without interruption.
+    /// Returns this node's kitchen time, formatted as a header value. Returns an empty string if the cluster's clock may not have run
+    /// continuously.
     fn clock(&self) -> String {
         let anchor = self.replica.anchor();
         if anchor.measured { anchor.now().to_string() } else { String::new() }
@@ -294,7 +296,8 @@ impl PeerClient {
         codec::decode(&body).map_err(|e| PeerRequestError::Failed(e.to_string()))
     }
 
-    /// Records which entries a peer has acknowledged. Returns an error if the peer reports one of them as missing.
+    /// Records which entries a peer has acknowledged. Returns an error if the peer reports that it is missing an entry that it acknowledged
+    /// earlier.
     fn check_acknowledgement(
         &self,
         request: &AppendEntriesRequest<Types>,
@@ -335,7 +338,7 @@ impl PeerClient {
     }
 }
 
-/// Keeps only the root cause, such as "Connection refused".
+/// Converts an error, keeping only its root cause, such as "Connection refused".
 fn failed(error: impl std::error::Error) -> PeerRequestError {
     let cause = std::iter::successors(error.source(), |cause| cause.source()).last();
     PeerRequestError::Failed(cause.map_or_else(|| error.to_string(), ToString::to_string))
@@ -349,8 +352,8 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        // The response to a heartbeat must arrive before the next heartbeat. The response to a request with log entries
-        // may take longer, because the peer writes them to disk, but must arrive before an election timeout.
+        // A heartbeat must be answered before the next one is due. A request with log entries may take longer, because the peer writes them
+        // to disk. It must still be answered within the election timeout.
         let limit = match request.entries.is_empty() {
             true => option.soft_ttl(),
             false => option.soft_ttl().max(self.append_deadline),

@@ -1,7 +1,7 @@
-//! The public interface of a replica. The methods in this file start, read and stop the replica. Writes are in `propose`, and
-//! leadership transfers in `lead`.
+//! The public interface of a replica. The methods in this file start, query and stop the replica. See `propose` for writes, and `lead` for
+//! leadership transfers.
 //!
-//! The public signatures don't contain any types from openraft or RocksDB. This module makes no decisions for the kitchen.
+//! The public signatures don't contain any types from openraft or RocksDB. This module contains no kitchen logic.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -54,11 +54,11 @@ pub(super) struct Inner {
     disks: Arc<Disks>,
     rules: Arc<PeerRules>,
     sidelines: Arc<Sidelines>,
-    /// Taken by `shutdown`, so that the database is closed before the process ends.
+    /// The database. `shutdown` takes it out of this field, so that it is closed before the process exits.
     store: Mutex<Option<Arc<Store>>>,
     writer: Mutex<Option<JoinHandle<()>>>,
     status: Arc<watch::Sender<Status>>,
-    /// Notified when this node rejects a candidate with a stale log.
+    /// Notified when this node rejects a candidate whose log is out of date.
     candidate_rejected: Notify,
     sleep: SleepGuard,
     group: Arc<Group>,
@@ -153,19 +153,18 @@ impl RaftNode {
         self.0.status.subscribe()
     }
 
-    /// Returns how many milliseconds ago a majority last acknowledged this leader. Returns None if this node is not the
-    /// leader, if no majority has responded yet, or if the machine has been asleep since the last acknowledgement.
+    /// Returns how many milliseconds ago a majority last acknowledged this leader. Returns None if this node is not the leader, if no
+    /// majority has responded yet, or if the machine has been suspended since the last acknowledgement.
     ///
-    /// The age is measured from the time at which the acknowledged request was **sent**, on the monotonic clock. It may
-    /// be slightly too large, usually by less than 1 ms, because openraft's core may not have processed the latest
-    /// responses yet. It is never too small, so it can serve as a quorum lease. In a healthy cluster, it stays below
-    /// two heartbeat intervals.
+    /// The age is measured on the monotonic clock, from the time the acknowledged request was **sent**. It may be a slight overestimate,
+    /// usually by less than 1 ms, because openraft's core may not have processed the latest responses yet. It is never an underestimate, so
+    /// it is safe to base a quorum lease on it. In a healthy cluster, it stays below two heartbeat intervals.
     pub fn quorum_age_ms(&self) -> Option<u64> {
         self.with_metrics(|now| status::quorum_age(now, &self.0.sleep)).map(|age| age.as_millis() as u64)
     }
 
-    /// Returns the kitchen's state at the applied index, for reading. No entry can be applied while the guard exists,
-    /// so never hold it across an await.
+    /// Returns a read guard for the kitchen's state at the applied index. No entry can be applied while the guard is held, so never hold it
+    /// across an await.
     pub fn kitchen(&self) -> RwLockReadGuard<'_, Kitchen> {
         self.0.replica.kitchen()
     }
@@ -184,9 +183,9 @@ impl RaftNode {
         self.0.replica.anchor()
     }
 
-    /// Returns true if this process knows that time was measured without interruption (see `clock`). The leader's
-    /// heartbeats prove this, and so does an entry that the node in charge proposed after this process started. After a
-    /// cold start of all replicas, this is false until a node takes charge.
+    /// Returns true if this process knows that the cluster's clock has run without interruption (see `clock`). It can learn this from a
+    /// leader's heartbeat, or from an entry that the node in charge proposed after this process started. After a cold start of all
+    /// replicas, the result is false until a node takes charge.
     pub fn gap_measured(&self) -> bool {
         self.anchor().measured
     }
@@ -200,13 +199,13 @@ impl RaftNode {
         *self.0.replica.applied().borrow()
     }
 
-    /// Subscribes to every kitchen entry that is applied from now on. A subscriber that falls a few thousand entries
-    /// behind gets a `Lagged` error, and must continue with `events_after`.
+    /// Subscribes to every kitchen entry that is applied from now on. If a subscriber lags by a few thousand entries, it gets a `Lagged`
+    /// error and must catch up with `events_after`.
     pub fn subscribe_events(&self) -> broadcast::Receiver<Arc<Observed>> {
         self.0.replica.observe()
     }
 
-    /// Reads the next entries after `index` from the ring in the database, up to `limit`. Entries without events are omitted.
+    /// Reads up to `limit` entries after `index` from the event ring buffer in the database. Entries without events are omitted.
     pub fn events_after(&self, index: u64, limit: usize) -> Result<Vec<Observed>, EventsError> {
         events::after(&*self.store()?, index, limit)
     }
@@ -235,7 +234,7 @@ impl RaftNode {
         self.0.fatal.watch()
     }
 
-    /// Stops Raft, joins the sync thread, and closes the database. RocksDB must be closed before the process ends.
+    /// Stops Raft, joins the sync thread, and closes the database. RocksDB must be closed before the process exits.
     pub async fn shutdown(&self) {
         if let Err(error) = self.0.raft.shutdown().await {
             self.0.fatal.raise(format!("raft did not stop: {error}"));
@@ -272,7 +271,7 @@ impl RaftNode {
         &self.0.rules
     }
 
-    /// Subscribes to the maximum rules version advertised by each replica.
+    /// Returns a receiver that tracks the newest rules version supported by each replica.
     pub fn watch_rules(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
         self.0.rules.watch()
     }
@@ -326,7 +325,7 @@ impl RaftNode {
     }
 }
 
-/// Closes the database once the sync thread has ended and nothing else uses it. Gives up after `CLOSE_LIMIT`.
+/// Closes the database once the sync thread has exited and all other references have been dropped. Gives up after `CLOSE_LIMIT`.
 fn close(store: Arc<Store>, writer: JoinHandle<()>) {
     let given_up = std::time::Instant::now() + CLOSE_LIMIT;
     while !writer.is_finished() || Arc::strong_count(&store) > 1 {

@@ -1,4 +1,5 @@
-//! Opens a data directory: reads the identity file, opens the database, and compares the two. Only then does the replica serve requests.
+//! Opens a data directory: reads the identity file, opens the database, and checks that the two are consistent. The replica does not serve
+//! requests until this check has passed.
 
 use std::fs;
 use std::io;
@@ -67,12 +68,15 @@ fn rules(store: &Store) -> io::Result<Rules> {
     rows::rules_in(meta.as_deref()).map_err(codec::invalid)
 }
 
-/// Opens the database. If the write-ahead log is damaged near its end, drops the damaged part, provided that it contains no acknowledged data.
+/// Opens the database. If the write-ahead log is damaged near its end, drops the damaged part, provided that it contains no acknowledged
+/// data.
 ///
-/// After a power failure, the last record may have its full length but wrong content, because it was written but not
-/// synced. This can happen on all replicas at the same time. The identity file shows whether the damaged part can be
-/// dropped: every acknowledged vote, and all entries up to the floor, must precede the damage. Synced entries above the
-/// floor can be damaged only if the disk falsely reported them as synced (docs/develop/architecture.md).
+/// After a power failure, the last record may have the right length but the wrong contents, because it was written but not synced. This can
+/// happen on all replicas at the same time.
+///
+/// The identity file records a floor: the index up to which the log must be complete. The damaged part is dropped only if the remaining
+/// data includes every acknowledged vote and all entries up to the floor. Synced entries above the floor can be damaged only if the disk
+/// falsely reported them as synced (see docs/develop/architecture.md).
 fn open_database(db: &Path, identity: &Identity, fatal: &Fatal) -> io::Result<Store> {
     let damage = match Store::open(db, false, fatal.clone()) {
         Err(error) if is_damage(&error) => error,
@@ -94,11 +98,10 @@ fn open_database(db: &Path, identity: &Identity, fatal: &Fatal) -> io::Result<St
     Store::open_before_damage(db, fatal.clone())
 }
 
-/// Removes the torn record from the MANIFEST, provided that no acknowledged data is lost. Otherwise, returns `damage`
-/// as the error.
+/// Removes the torn record from the MANIFEST, provided that no acknowledged data is lost. Otherwise, returns `damage` as the error.
 ///
-/// The torn record was never synced. RocksDB deletes obsolete files only after it has synced the record that lists the
-/// new ones, so the old files are still on disk.
+/// Removing the record is safe, because it was never synced. RocksDB deletes obsolete files only after it has synced the record that lists
+/// their replacements. Any files that the torn record would have replaced are therefore still on disk.
 fn cut_manifest(torn: &TornManifest, identity: &Identity, damage: io::Error) -> io::Result<()> {
     let Ok(whole) = torn.inspect_without_torn_record(|db| {
         Store::peek_before_damage(db).and_then(|store| read_database_content(&store))

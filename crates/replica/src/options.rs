@@ -16,7 +16,7 @@ use super::types::Peer;
 pub struct Options {
     /// Name of the cluster. Every request between replicas contains it, and requests from other clusters are refused.
     pub cluster: String,
-    /// ID of this replica. Must never be reused with another disk.
+    /// ID of this replica. An ID is tied to its disk, and must never be reused with a different one.
     pub node_id: NodeId,
     /// Directory for the identity file, the database and the snapshots.
     pub data_dir: PathBuf,
@@ -29,20 +29,21 @@ pub struct Options {
     pub heartbeat_ms: u64,
     /// Minimum election timeout, in milliseconds.
     pub election_min_ms: u64,
-    /// Maximum election timeout, in milliseconds. After a message from the leader, followers don't vote for another
-    /// node for this long.
+    /// Maximum election timeout, in milliseconds. After hearing from the leader, a follower waits this long before it will vote for another
+    /// node.
     pub election_max_ms: u64,
     /// Number of log entries between snapshots.
     pub snapshot_every: u64,
-    /// Number of log entries kept after a snapshot, so that a replica that was briefly offline can catch up without a snapshot.
+    /// Number of log entries to keep after taking a snapshot. With these entries, a replica that was briefly offline can catch up from the
+    /// log.
     pub log_keep: u64,
     /// How long `propose` waits before it reports the outcome as unknown.
     pub propose_limit: Duration,
     /// Maximum size of a snapshot received from a peer, in bytes.
     pub snapshot_bytes_max: u64,
-    /// Low disk space threshold, in bytes.
+    /// Disk space is considered low if fewer bytes than this are free.
     pub free_min_bytes: u64,
-    /// How to connect to other replicas, with or without TLS.
+    /// The dialer for connections to other replicas, with or without TLS.
     pub dialer: Dialer,
     /// The newest rules version that this replica may use. Usually the newest version that the program supports. An
     /// operator can set an older one, so that a downgrade remains possible.
@@ -79,7 +80,8 @@ impl Options {
         }
     }
 
-    /// Maximum size of a command in the log, in bytes. With this limit, even the largest append request fits into the server's maximum body size.
+    /// Maximum size of a command in the log, in bytes. This ensures that even the largest append request stays within the server's body
+    /// size limit.
     pub const COMMAND_BYTES_MAX: usize = 64 * 1024;
 
     /// Returns openraft's configuration, or an error if these options are invalid.
@@ -100,10 +102,10 @@ impl Options {
             // Each purge is a DeleteRange and leaves a tombstone, so purge in large, infrequent batches.
             purge_batch_size: (self.snapshot_every / 2).max(1),
             enable_pre_vote: Some(true),
-            // A restarted leader must be elected like any other node.
+            // A leader that restarts does not resume leadership. It must win an election like any other node.
             enable_leader_restore: Some(false),
             allow_log_reversion: Some(false),
-            // Lets the connected majority elect a new leader when the old leader hears from too few nodes to commit (openraft #2080).
+            // If the leader can't reach enough nodes to commit, let the remaining majority elect a new leader (openraft #2080).
             quorum_loss_probe_interval: Some(2 * self.election_max_ms + self.election_min_ms),
             broadcast_submitted_on_append: Some(true),
             backoff: "20ms 40ms 80ms ...400ms".to_owned(),

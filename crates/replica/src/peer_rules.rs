@@ -1,7 +1,7 @@
-//! Tracks the newest rules version that each replica supports. Replicas announce it in every request and response.
+//! Tracks the newest rules version that each replica supports. Replicas include this version in every request and response.
 //!
-//! These versions are kept only in memory, because they depend on the releases that the replicas are currently running.
-//! `leader::rules` decides when the kitchen switches to a newer rules version.
+//! These versions are kept only in memory, because they depend on the releases that the replicas are currently running. `leader::rules`
+//! decides when the kitchen switches to a newer rules version.
 
 use std::collections::BTreeMap;
 
@@ -26,13 +26,14 @@ impl PeerRules {
         self.own
     }
 
-    /// Records the newest rules version that a node supports. A node that announces none is running the first release.
+    /// Records the newest rules version that a node supports. A node that announces no version is assumed to be running Brigade's first
+    /// release.
     pub fn record_rules(&self, node: NodeId, says: Option<&str>) {
         let rules = says.and_then(|text| text.parse().ok()).map_or(Rules::FIRST, Rules);
         self.heard.send_if_modified(|heard| heard.insert(node, rules) != Some(rules));
     }
 
-    /// Subscribes to changes in each node's maximum supported rules version.
+    /// Returns a receiver that tracks the newest rules version supported by each node.
     pub fn watch(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
         self.heard.subscribe()
     }

@@ -1,8 +1,8 @@
 //! State shared between openraft and the rest of the program: the kitchen, the applied index, events and the clock.
 //!
-//! Only `state_machine` changes this state, except for the clock, which `server` also sets from the leader's messages.
-//! A slow observer never delays the state machine. It misses events instead, and must read them from the ring later
-//! (`events`).
+//! Only `state_machine` changes this state. The exception is the clock, which `server` also updates when a message from the leader arrives.
+//! A slow observer never delays the state machine. Instead, the observer misses events, and must read them from the ring buffer later (see
+//! `events`).
 
 use std::sync::{Arc, RwLock, RwLockReadGuard};
 
@@ -15,8 +15,8 @@ use brigade_net::clock::boottime_ms;
 use super::clock::{Anchor, ReplicatedClock, Stamp};
 use super::types::Observed;
 
-/// How many entries an observer may fall behind before it must read them from the ring (`events_after`). A busy kitchen
-/// produces that many in a few seconds.
+/// How many entries an observer may fall behind before it must catch up from the ring buffer (`events_after`). A busy kitchen produces this
+/// many entries in a few seconds.
 const OBSERVERS_BEHIND_MAX: usize = 4096;
 
 /// State that the state machine writes and `RaftNode` reads.
@@ -40,7 +40,7 @@ impl Replica {
         }
     }
 
-    /// Returns the kitchen for reading. No entry can be applied while the guard exists, so never hold it across an await.
+    /// Returns a read guard for the kitchen. No entry can be applied while the guard is held, so never hold it across an await.
     pub fn kitchen(&self) -> RwLockReadGuard<'_, Kitchen> {
         self.kitchen.read().expect("a panic during apply is fatal and ends the process")
     }
@@ -50,8 +50,8 @@ impl Replica {
         change(&mut self.kitchen.write().expect("a panic during apply is fatal and ends the process"))
     }
 
-    /// Announces that the entries up to `index` have been applied and written. Wakes the tasks waiting for the index
-    /// first, then notifies the observers.
+    /// Announces that the entries up to `index` have been applied and written. First wakes the tasks that are waiting for that index, then
+    /// notifies the observers.
     pub fn publish(&self, index: u64, observed: impl IntoIterator<Item = Arc<Observed>>) {
         self.applied.send_replace(index);
         for entry in observed {
@@ -60,18 +60,18 @@ impl Replica {
         }
     }
 
-    /// Updates the clock after entries have been applied. For `measured` and `stamp`, see `ReplicatedClock::after_apply`.
+    /// Updates the clock after entries have been applied. See `ReplicatedClock::after_apply` for the meaning of `measured` and `stamp`.
     pub fn update_clock(&self, measured: bool, stamp: Stamp) {
         let at = self.kitchen().now();
         self.clock.lock().after_apply(at, measured, stamp, boottime_ms());
     }
 
-    /// Records that the leader sends its time with its messages.
+    /// Records that the leader's messages carry its current time.
     pub fn leader_sends_its_time(&self) {
         self.clock.lock().leader_sends_its_time();
     }
 
-    /// Sets the clock to the leader's time, taken from a message that this replica accepted.
+    /// Sets the clock to the leader's time. `at` comes from a message that this replica has accepted.
     pub fn follow_leader_time(&self, at: Millis) {
         self.clock.lock().follow_leader_time(at, boottime_ms());
     }
@@ -81,9 +81,11 @@ impl Replica {
         !self.clock.lock().relies_on_entries()
     }
 
-    /// Returns true if an entry from the node in charge proves uninterrupted timekeeping up to its timestamp. An entry
-    /// that this node proposed always proves this. An entry from another node may date from before an outage, so it
-    /// counts only if it arrived after this process started, and only until a leader sends its time.
+    /// Returns true if the entry at `index` proves that the cluster's clock ran without interruption up to the entry's timestamp. Call this
+    /// only for entries proposed by the node in charge.
+    ///
+    /// An entry that this node proposed is always accepted as proof. An entry from another node may predate an outage, so it is accepted
+    /// only if two conditions hold: it arrived after this process started, and no leader has sent its current time yet.
     pub fn proves_time(&self, index: u64, is_own: bool) -> bool {
         let clock = self.clock.lock();
         is_own || (clock.relies_on_entries() && Some(index) > self.last_log_at_start)

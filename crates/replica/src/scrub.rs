@@ -1,9 +1,8 @@
-//! Checks the current snapshot in the background after startup. The replica already serves requests during the check,
-//! because the snapshot contains the whole archive and the check takes a long time. If the snapshot is damaged, a new
-//! one is built from the rows in the database.
+//! Verifies the current snapshot in the background after startup. The snapshot contains the whole archive, so verification is slow, and the
+//! replica serves requests in the meantime. If the snapshot is damaged, a new one is built from the rows in the database.
 //!
-//! The damaged file is kept until the new one is complete, because openraft would stop if there were no snapshot.
-//! Replicas that receive the damaged file reject it. This module does not repair the file.
+//! The damaged file is kept until the new one is complete, because openraft would stop if there were no snapshot. Replicas that receive the
+//! damaged file reject it. This module does not repair the file.
 
 use std::sync::{Arc, Weak};
 use std::time::Instant;
@@ -27,7 +26,7 @@ async fn scrub(inner: Weak<Inner>) {
                 tracing::warn!(%error, "Could not start a new snapshot: {error}");
             }
         }
-        // The replica is stopping.
+        // The replica is shutting down.
         Err(_) => {}
     }
 }

@@ -58,9 +58,10 @@ impl IntoResponse for Refused {
     }
 }
 
-/// Rejects requests from another cluster or for another node. Rejects all requests after a fatal error.
+/// Rejects requests that come from another cluster or are addressed to another node. After a fatal error, rejects all requests.
 async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Response {
-    // Only browsers send this header. With DNS rebinding, a web page could reach a loopback port that has no TLS.
+    // Reject requests with an `Origin` header, which only browsers send. Otherwise, a web page could use DNS rebinding to reach a loopback
+    // port that is not protected by TLS.
     if request.headers().contains_key(axum::http::header::ORIGIN) {
         return StatusCode::FORBIDDEN.into_response();
     }
@@ -78,9 +79,10 @@ async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Re
         response.headers_mut().insert(wire::DISK_HEADER, disk);
     }
     response.headers_mut().insert(wire::RULES_HEADER, HeaderValue::from(node.peer_rules().own_rules().0));
-    // Read the version after handling the request, which may have updated the identity file.
+    // Read the version number of the identity file only after the request has been handled, because the handler may have updated the file.
     response.headers_mut().insert(wire::EDITION_HEADER, HeaderValue::from(node.disks().own_edition()));
-    // A node in another cluster may have the same ID. Its version number must not be confused with that of our peer.
+    // Tell the sender the highest version of its identity file that we have seen, but only if the sender is in our cluster. Otherwise, a
+    // sender from another cluster that has the same node ID as one of our peers would receive that peer's version number.
     let seen = if is_ours { node.disks().edition_of(from) } else { 0 };
     response.headers_mut().insert(wire::SEEN_HEADER, HeaderValue::from(seen));
     if let Ok(sideline) = HeaderValue::from_str(&node.sidelines().own_header_value()) {
@@ -104,8 +106,8 @@ fn admitted(node: &RaftNode, path: &str, headers: &HeaderMap) -> Result<(), Refu
     let from = says(wire::FROM_HEADER).and_then(|from| from.parse().ok()).zip(says(wire::DISK_HEADER));
     let (from, disk) =
         from.ok_or_else(|| Refused::BadBody { why: "the request does not identify its sender".to_owned() })?;
-    // A greeting may come from a replica that predates a restore. An empty replica can't detect this, so it records nothing about the
-    // sender.
+    // An empty replica can't tell whether the sender of a greeting still has a log from before a restore. The empty replica must therefore
+    // not adopt the sender's lineage, or record anything else about the sender.
     if path == wire::GREET && node.disks().is_blank() {
         return Ok(());
     }
@@ -158,7 +160,8 @@ async fn pre_vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>,
     encoded(response)
 }
 
-/// Returns an empty body that ends when this process shuts down. If the process dies, the operating system closes the connection instead.
+/// Returns an empty response body that stays open until this process shuts down. If the process dies, the operating system closes the
+/// connection instead.
 async fn alive(stop: CancellationToken) -> Body {
     let goodbye = futures::stream::once(async move {
         stop.cancelled().await;

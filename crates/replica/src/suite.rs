@@ -14,7 +14,8 @@ use super::options::Options;
 use super::state_machine::StateMachine;
 use super::types::{Peer, Types};
 
-/// A builder for the stores under test. It keeps the handles of their sync threads, so that each database can be closed before the process ends.
+/// Builds the stores under test. It keeps the join handles of their sync threads, so that each database can be closed before the process
+/// exits.
 #[derive(Default)]
 struct Builder(Mutex<Vec<JoinHandle<()>>>);
 

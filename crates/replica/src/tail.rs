@@ -14,7 +14,7 @@ const ENTRIES_MAX: usize = 1_024;
 /// Maximum total encoded size of the entries kept in memory, in bytes.
 const BYTES_MAX: usize = 256 << 10;
 
-/// The last entries of the log, without gaps.
+/// A contiguous run of entries at the end of the log.
 #[derive(Default)]
 pub(crate) struct Tail(Mutex<Kept>);
 
@@ -42,7 +42,7 @@ impl Tail {
         }
     }
 
-    /// Removes the entries after this index, which have been truncated from the log.
+    /// Removes the entries after `index`, because they have been truncated from the log.
     pub fn truncate_after(&self, index: Option<u64>) {
         let mut kept = self.kept();
         while kept.last() > index {

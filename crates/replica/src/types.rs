@@ -28,7 +28,7 @@ pub(crate) type RaftMetrics = openraft::RaftMetrics<Types>;
 /// The addresses of a cluster member.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Peer {
-    /// `host:port` of the member's Raft server, for the other replicas.
+    /// `host:port` of the member's Raft server, used by the other replicas.
     pub peer: String,
     /// `host:port` (or URL) of the member's HTTP API, for clients that are redirected to the leader.
     pub api: String,
@@ -40,7 +40,7 @@ impl fmt::Display for Peer {
     }
 }
 
-/// A kitchen entry. The log, the replication code and the kitchen share one copy.
+/// A log entry for the kitchen. The log, the replication code and the kitchen all share a single copy of it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Proposal(pub Arc<Entry>);

@@ -1,10 +1,11 @@
 //! The thread that syncs the Raft log. It drains the job queue, syncs the write-ahead log once, and then reports the results of the jobs in
 //! order.
 //!
-//! It never reports a result before the sync, and never retries a failed sync. It does not write log entries:
-//! `log_store` has already written them, so that they can be read and sent to followers while the disk is busy. After a
-//! sync, it also updates the identity file. Votes are recorded there before they are confirmed to openraft. The log
-//! floor is recorded at most `FLOOR_EVERY` after the sync.
+//! The thread never reports a result before the sync, and never retries a failed sync. It does not write log entries: `log_store` has
+//! already written them, so that they can be read and sent to followers while the disk is busy.
+//!
+//! The thread also updates the identity file. Votes are recorded there after the sync, but before they are confirmed to openraft. The log
+//! floor (the last synced index) is recorded within `FLOOR_EVERY` of the sync.
 
 use std::io;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ use super::identity::{IdentityFile, VoteSeen};
 use super::store::Store;
 use super::types::Types;
 
-/// How often the log floor is persisted to the identity file while entries are being synced.
+/// How often the log floor (the last synced index) is written to the identity file while entries are being synced.
 pub(crate) const FLOOR_EVERY: Duration = Duration::from_secs(1);
 
 /// A job waiting for the next sync.
@@ -28,11 +29,11 @@ pub(crate) enum Job {
     Append(u64, IOFlushed<Types>),
     /// A vote has been written.
     Vote(VoteSeen, oneshot::Sender<io::Result<()>>),
-    /// The log is about to be truncated after this index. The floor must not remain above it.
+    /// The log is about to be truncated after this index, so the floor in the identity file must be lowered accordingly.
     LowerFloor(Option<u64>, oneshot::Sender<io::Result<()>>),
 }
 
-/// A handle for submitting jobs to the sync thread.
+/// A handle that submits jobs to the sync thread.
 #[derive(Clone)]
 pub(crate) struct Writer {
     // The channel is unbounded on purpose: openraft limits the number of jobs in flight, and an append must never block openraft's core.
@@ -40,7 +41,7 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// Starts the thread. Once all `Writer`s have been dropped, the thread syncs one last time and ends.
+    /// Starts the thread. Once all `Writer`s have been dropped, the thread syncs one last time and exits.
     pub fn start(store: Arc<Store>, identity: IdentityFile) -> (Self, JoinHandle<()>) {
         let (jobs, waiting) = channel();
         let worker = Worker { store, identity, floor: None, floor_written: Instant::now() };
@@ -49,7 +50,7 @@ impl Writer {
         (Self { jobs }, thread)
     }
 
-    /// Adds a job to the next group. If the thread has ended, the job's callback is dropped, which openraft treats as an error.
+    /// Queues a job for the next sync. If the thread has exited, the job's callback is dropped, which openraft treats as an error.
     pub fn submit(&self, job: Job) {
         // Sending fails only if the thread has panicked, which is already fatal.
         let _ = self.jobs.send(job);

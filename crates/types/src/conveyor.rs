@@ -7,19 +7,19 @@ use crate::Millis;
 /// A belt that carries one row of pizzas through an oven at a constant speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conveyor {
-    /// Time from the entry to the exit, which is the baking time.
+    /// Time a pizza takes to travel from the entrance to the exit. This is also the baking time.
     pub travel_ms: Millis,
     /// Minimum time between two pizzas.
     pub spacing_ms: Millis,
-    /// How long a pizza stays within reach at the exit before it falls.
+    /// How long a pizza stays within reach at the exit before it falls off the belt.
     pub exit_ms: Millis,
 }
 
-/// Four hours, like the longest time in a recipe.
+/// Maximum travel time: four hours, which is also the longest duration allowed in a recipe.
 const TRAVEL_MS_MAX: Millis = 4 * 3_600_000;
 
 impl Conveyor {
-    /// Validates the times. A robot can't tell pizzas apart, so at most one may be within its reach.
+    /// Validates the timings. A robot can't tell pizzas apart, so at most one pizza may be within its reach at a time.
     pub fn check(&self) -> Result<(), String> {
         if [1, self.exit_ms, self.spacing_ms, self.travel_ms, TRAVEL_MS_MAX].is_sorted() {
             return Ok(());
@@ -27,8 +27,12 @@ impl Conveyor {
         Err(format!("has an invalid conveyor: use 1 <= exit_ms <= spacing_ms <= travel_ms <= {TRAVEL_MS_MAX}"))
     }
 
-    /// Returns true if the travel time is within 5% of `bake_ms`, and a pizza stays at the exit for at least three transfer times. One
-    /// allows for the pizza entering at any point during loading, one for unloading, and one for delays.
+    /// Returns true if the belt is suitable for a recipe. The travel time must be within 5% of `bake_ms`, and a pizza must stay at the exit
+    /// for at least three times `transfer_ms`. The factor of three covers:
+    ///
+    /// - the uncertainty about exactly when the pizza entered the oven during loading
+    /// - the time needed for unloading
+    /// - a margin for delays
     pub fn suits(&self, bake_ms: Millis, transfer_ms: Millis) -> bool {
         bake_ms.abs_diff(self.travel_ms) <= self.travel_ms / 20 && transfer_ms <= self.exit_ms / 3
     }

@@ -93,7 +93,7 @@ pub enum CommandResult {
     RejectedOccupied,
 }
 
-/// The object in a lane.
+/// The contents of a lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Content {
@@ -102,7 +102,7 @@ pub enum Content {
     Pizza(PizzaId),
 }
 
-/// ID of a task, which is one job on one pizza. Written as `17.2.0-load`.
+/// ID of a task, such as `17.2.0-load`. A task is one job on one pizza.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct TaskId {
@@ -124,7 +124,8 @@ pub enum Job {
     Bake,
     /// Take the pizza out of the oven.
     Unload,
-    /// Inspect the baked pizza with a camera. This happens in the gripper, so it does not count towards the window.
+    /// Inspect the baked pizza with a camera. The pizza is already out of the oven and in the gripper, so the inspection does not count
+    /// towards the recipe's `window_ms`.
     InspectBake,
     /// Put the pizza on a shelf.
     Shelve,
@@ -256,29 +257,29 @@ pub struct TaskReport {
     /// temperatures.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// Time elapsed since the task started and ended. If None, both events are assumed to have happened at the time of the
-    /// report. Since rules version 3.
+    /// How long ago the task started, and how long ago it ended. If None, both events are assumed to have happened at the time of the
+    /// report. Added in rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ages: Option<Ages>,
 }
 
-/// Time elapsed since a task started and ended, in milliseconds, as of the report.
+/// The time since a task started and since it ended, in milliseconds, as of the report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ages {
-    /// Time from the start to the report. None if the task has not started.
+    /// Time between the start of the task and the report. None if the task has not started.
     pub began_ms: Option<Millis>,
-    /// Time from the end to the report. None if the task has not ended.
+    /// Time between the end of the task and the report. None if the task has not ended.
     pub ended_ms: Option<Millis>,
-    /// True if the device measured these times. False if they are upper bounds, based on the device's previous message.
+    /// True if the device measured these times. False if they are upper bounds, derived from the time of the device's previous message.
     pub is_measured: bool,
 }
 
-/// Complete state of a device. A task that is no longer listed has ended and been acknowledged.
+/// Complete state of a device. A task is dropped from the report once it has ended and been acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     /// Boot ID, chosen at random at power-up. On the wire, it has 16 hex digits.
     pub boot: u64,
-    /// Revision number. It increases by one with every change until the device reboots.
+    /// Revision number of the device's state. It is incremented on every change, and starts over when the device reboots.
     pub rev: u64,
     pub mode: Mode,
     pub condition: Condition,
@@ -294,10 +295,10 @@ pub struct Report {
     pub results: Vec<(InstructionId, CommandResult)>,
     /// Active error codes (OVERDUE, OVER_TEMPERATURE, …).
     pub errors: Vec<String>,
-    /// Pizzas named in an oven's OVERDUE errors. Since rules version 3.
+    /// Pizzas listed in an oven's OVERDUE errors. Added in rules version 3.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overdue: Vec<PizzaId>,
-    /// Levels of the device's hoppers. Since rules version 6.
+    /// Fill levels of the device's hoppers. Added in rules version 6.
     #[serde(default, skip_serializing_if = "Amounts::is_empty")]
     pub hoppers: Amounts,
 }

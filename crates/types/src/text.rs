@@ -1,7 +1,7 @@
-//! Finds and escapes characters that can forge a line, control a terminal, or hide or reorder text.
+//! Finds and escapes characters that could be used to inject a fake line, control a terminal, or hide or reorder text.
 
-/// Returns true for C0 and C1 controls, line and paragraph separators, bidirectional controls and invisible spaces. Zero-width
-/// joiners are allowed, because several scripts need them.
+/// Returns true for C0 and C1 control characters, line and paragraph separators, bidirectional control characters and invisible spaces.
+/// Zero-width joiners are allowed, because several writing systems need them.
 pub fn is_control(c: char) -> bool {
     let is_bidirectional =
         matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
@@ -16,7 +16,7 @@ pub fn refuse_controls(name: &str, text: &str) -> Result<(), String> {
     }
 }
 
-/// Replaces each control character with its JSON escape, such as `\u001b`. A line of JSON therefore keeps its meaning.
+/// Replaces each control character with its JSON escape, such as `\u001b`. Applying this to a line of JSON does not change its meaning.
 pub fn escape_controls(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {

@@ -50,7 +50,7 @@ impl fmt::Display for DeviceKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Action {
-    /// Before-oven robot: prepare the pizza in the gripper, from the dough to the toppings.
+    /// Before-oven robot: prepare a pizza, from the dough to the toppings. The pizza occupies the gripper.
     Prep,
     /// Before-oven robot: put the pizza into an oven slot.
     Load,
@@ -90,13 +90,13 @@ impl fmt::Display for Action {
     }
 }
 
-/// A camera's verdict on a step.
+/// The result of a camera inspection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Verdict {
     /// The pizza passed inspection.
     Pass,
-    /// The pizza failed inspection and is remade.
+    /// The pizza failed inspection and will be remade.
     Fail,
     /// The result is inconclusive. A second inspection follows.
     Unsure,

@@ -1,4 +1,4 @@
-//! Webhooks and their deliveries, as stored by the kitchen and the main backend. The `webhook` crate sends them.
+//! Webhooks and their deliveries, as stored by the kitchen and the main backend. The `webhook` crate sends the deliveries.
 
 use std::fmt;
 
@@ -6,22 +6,22 @@ use serde::{Deserialize, Serialize};
 
 use crate::Millis;
 
-/// Maximum pause between two attempts. The first pause is one second, and each further one is twice as long.
+/// Maximum delay between attempts. The delay starts at one second, and doubles after each failure.
 const PAUSE_MS_MAX: Millis = 600_000;
-/// Number of failed attempts after which a delivery is abandoned. Reaching this limit takes three days.
+/// Number of failed attempts after which a delivery is abandoned. This corresponds to three days of retries.
 pub const FAILURES_MAX: u32 = 442;
 
-/// A receiver of status changes.
+/// An endpoint that is notified of status changes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Webhook {
     pub id: String,
     pub url: String,
-    /// Only orders placed with a token of this name are reported. If None, all orders are reported.
+    /// If set, the webhook covers only orders that were placed using an API token with this name. If None, it covers all orders.
     pub shop: Option<String>,
     pub secret: Secret,
 }
 
-/// The key that signs a webhook's messages. `Debug` does not show it.
+/// The key used to sign a webhook's messages. It is omitted from `Debug` output.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Secret(pub [u8; 32]);
 
@@ -31,7 +31,7 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// The new status of an order.
+/// A notification that an order's status has changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Notice {
@@ -41,16 +41,16 @@ pub struct Notice {
     pub wall: u64,
     /// Reason for the cancellation, return or failure.
     pub reason: Option<String>,
-    /// Kitchen that the main backend has chosen.
+    /// The kitchen that the main backend assigned the order to.
     pub kitchen: Option<String>,
     pub display_number: String,
     pub reference: String,
 }
 
-/// One notice for one webhook.
+/// The delivery of one notice to one webhook.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
-    /// Unique among all webhooks. A later status of an order has a higher number.
+    /// Delivery number, unique across all webhooks. For any given order, later status changes have higher numbers.
     pub number: u64,
     pub notice: Notice,
     pub state: DeliveryState,
@@ -58,7 +58,7 @@ pub struct Delivery {
     pub attempts: u32,
     /// Number of failed attempts since the delivery was last queued.
     pub failures: u32,
-    /// Time of the next attempt: kitchen time in a kitchen, and wall-clock time in the backend.
+    /// Time of the next attempt. A kitchen uses its replicated time, and the backend uses wall-clock time.
     pub due_at: Millis,
     pub last: Option<SendResult>,
 }
@@ -94,8 +94,8 @@ pub struct SendResult {
 }
 
 impl Delivery {
-    /// Records an attempt, and schedules a retry if it failed. The kitchen calls this function, so changing its behaviour requires a
-    /// new rules version.
+    /// Records a delivery attempt, and schedules a retry if the attempt failed. The kitchen's state machine calls this function, so any
+    /// change to the function's behaviour requires a new rules version.
     pub fn record_attempt(&mut self, result: SendResult, now: Millis) {
         self.attempts = self.attempts.saturating_add(1);
         self.due_at = now.saturating_add(PAUSE_MS_MAX.min(1_000 << self.failures.min(20)));

@@ -1,5 +1,5 @@
-//! Escapes control characters in logs, so that text from the network can't forge a line or send commands to a terminal. `telemetry`
-//! applies this to all events, including those of libraries.
+//! Escapes control characters in logs, so that text from the network can't inject fake log lines or send commands to a terminal.
+//! `telemetry` applies this to all events, including those emitted by libraries.
 
 use std::fmt;
 use std::io::{self, Write};
@@ -8,7 +8,7 @@ use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 
-/// Formats the message and the fields of a text log. The rest of the line keeps its colours.
+/// Escapes the message and fields of a text log line. Colour codes in the rest of the line are preserved.
 pub struct EscapedFields;
 
 impl<'writer> FormatFields<'writer> for EscapedFields {
@@ -19,7 +19,8 @@ impl<'writer> FormatFields<'writer> for EscapedFields {
     }
 }
 
-/// Writes a JSON log to standard error, one line per call. JSON itself escapes only the characters below U+0020.
+/// A writer that escapes control characters in JSON log lines. Each call writes one line to standard error. JSON's own escaping is not
+/// enough, because it only covers control characters below U+0020.
 pub struct EscapedLines;
 
 impl Write for EscapedLines {
@@ -33,7 +34,7 @@ impl Write for EscapedLines {
     }
 }
 
-/// Replaces control characters, line separators and changes of the text direction with JSON escapes.
+/// Replaces control characters, line separators and bidirectional text controls with JSON escapes.
 fn escape_controls(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {

@@ -1,8 +1,10 @@
-//! Protects servers without tokens from DNS rebinding, in which a foreign web page points its own host name at the server.
+//! Protection against DNS rebinding, for servers that do not require a token. In this attack, a malicious site points its own host name at
+//! the server.
 
 use axum::http::uri::Authority;
 
-/// Returns true for IP addresses and allowed names. An attacker can point a DNS name at this machine, but can't do the same with an IP address.
+/// Returns true if `host` is an IP address or is listed in `names`. IP addresses are safe, because DNS rebinding requires a host name that
+/// the attacker controls.
 pub fn is_allowed_host(host: &str, names: &[String]) -> bool {
     let Ok(authority) = host.parse::<Authority>() else { return false };
     let name = authority.host();

@@ -1,7 +1,7 @@
-//! The HTTP server: accepts connections, and limits them so that no client can block the others.
+//! The HTTP server. It accepts connections and enforces limits, so that no client can block the others.
 //!
-//! The server uses hyper directly, because `axum::serve` sets no timer, and hyper's timeout for request headers has no effect without one.
-//! It supports HTTP/1.1, with or without TLS. For HTTP/2, use a reverse proxy.
+//! The server uses hyper directly, because `axum::serve` does not configure a timer, and hyper's header read timeout has no effect without
+//! one. It supports HTTP/1.1, with or without TLS. For HTTP/2, use a reverse proxy.
 
 use std::io;
 use std::net::SocketAddr;
@@ -43,7 +43,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Returns limits for connections from other replicas, which are few and long-lived.
+    /// Returns the limits for a server that accepts connections from other replicas. These connections are few and long-lived.
     pub fn for_peers() -> Self {
         Self { header_read: Duration::from_secs(120), stop: Duration::from_secs(1), ..Self::default() }
     }
@@ -60,7 +60,7 @@ pub async fn serve(listener: TcpListener, router: Router, limits: Limits, stop: 
     serve_with(listener, router, limits, None, stop).await
 }
 
-/// Like `serve`, but with TLS if there is an acceptor.
+/// Like `serve`, but uses TLS if `acceptor` is set.
 pub async fn serve_with(
     listener: TcpListener,
     router: Router,
@@ -71,7 +71,7 @@ pub async fn serve_with(
     let mut listener = Listener::new(listener, limits.connections_max);
     let (connections, abort) = (TaskTracker::new(), CancellationToken::new());
     while let Some((stream, permit)) = stop.run_until_cancelled(listener.accept()).await {
-        // Without the box, each enclosing future would reserve memory for its own copy.
+        // Box the future, so that it does not increase the size of every future that wraps it.
         let serving = Box::pin(open(stream, permit.slot(), acceptor.clone(), router.clone(), limits, stop.clone()));
         connections.spawn(abort.clone().run_until_cancelled_owned(permit.run(serving)));
     }
@@ -116,7 +116,8 @@ async fn connection(
     });
     let mut builder = http1::Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(limits.header_read);
-    // Reject oversized headers with status 431, so that a thousand such requests use megabytes of memory, not gigabytes.
+    // Reject oversized headers with status 431. This limits memory use: a thousand oversized requests consume megabytes rather than
+    // gigabytes.
     builder.max_headers(64).max_buf_size(HEAD_BYTES_MAX);
     let connection = builder.serve_connection(TokioIo::new(stream), service);
     tokio::pin!(connection);

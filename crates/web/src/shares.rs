@@ -1,4 +1,4 @@
-//! Limits the number of waiting requests per token, so that one token can't occupy all streams.
+//! Limits the number of long-running requests per token, so that a single token can't use up all available streams.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -23,7 +23,7 @@ impl Shares {
     /// Acquires a permit. Returns None if the key has reached its limit.
     pub fn take(&self, key: String) -> Option<Place> {
         let mut used = self.used.lock();
-        // Remove unused keys before the map grows.
+        // The map is full, so remove unused keys before it has to reallocate.
         if used.len() == used.capacity() {
             used.retain(|_, places| places.strong_count() > 0);
         }

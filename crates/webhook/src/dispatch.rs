@@ -1,4 +1,5 @@
-//! Sends the deliveries that are due. A result is recorded only after the attempt, so a crash can repeat a message, but never loses one.
+//! Sends the deliveries that are due. The result of each attempt is recorded only after the attempt, so a crash can cause a duplicate
+//! message, but never a lost one.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -13,10 +14,11 @@ use brigade_types::webhook::{Delivery, FAILURES_MAX, SendResult, Webhook};
 
 use crate::Sender;
 
-/// Maximum number of concurrent requests for each webhook. A slow receiver therefore does not delay the others.
+/// Maximum number of concurrent requests. The limit is per webhook, so a slow receiver does not delay the others.
 pub const IN_FLIGHT_MAX: usize = 16;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Pause after a storage error, so that the receiver is not flooded with copies.
+/// Delay after a storage error. A message is sent again if its result can't be recorded. Without a delay, the receiver would be flooded
+/// with duplicates.
 const ERROR_PAUSE: Duration = Duration::from_secs(1);
 
 /// A delivery and its receiver.
@@ -26,14 +28,15 @@ pub struct Job {
     pub delivery: Delivery,
 }
 
-/// The durable store of deliveries.
+/// Persistent storage for deliveries.
 pub trait Queue: Clone + Send + Sync + 'static {
     type Error: Display + Send;
 
-    /// Returns up to `IN_FLIGHT_MAX` due deliveries for each webhook. Each must be the oldest pending delivery of its order.
+    /// Returns up to `IN_FLIGHT_MAX` due deliveries for each webhook. If an order has several pending deliveries, implementations must
+    /// return only the oldest.
     fn list_due(&self) -> impl Future<Output = Result<Vec<Job>, Self::Error>> + Send;
 
-    /// Returns true if the job is still current, and this process may send it.
+    /// Returns true if the job is still up to date and this process is allowed to send its message.
     fn claim_job(&self, job: &Job) -> impl Future<Output = Result<bool, Self::Error>> + Send;
 
     fn record_result(&self, job: &Job, result: SendResult) -> impl Future<Output = Result<(), Self::Error>> + Send;

@@ -1,7 +1,8 @@
-//! Sends signed webhooks, for the kitchen and the main backend.
+//! Sends signed webhooks for the kitchen and the main backend.
 //!
-//! The kitchen and the backend each store deliveries together with the status change, and implement `Queue`. This crate stores nothing.
-//! It never connects to an internal address unless that address is in `Options::allow`. `api` defines the JSON that the two APIs share.
+//! This crate stores nothing. The kitchen and the backend each implement `Queue`, and store a delivery together with the status change that
+//! caused it. The crate never connects to an internal address unless that address is in `Options::allow`. The `api` module defines the JSON
+//! types that are common to the kitchen's API and the backend's API.
 
 pub mod api;
 mod dispatch;

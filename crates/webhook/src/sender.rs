@@ -1,5 +1,5 @@
-//! Sends one message. It follows no redirects and uses no proxy, because both would bypass the address check. It never reads the
-//! response's body.
+//! Sends a single message. The sender does not follow redirects or use a proxy, because either would bypass the address check. It never
+//! reads the response body.
 
 use std::error::Error;
 use std::sync::OnceLock;
@@ -15,9 +15,10 @@ use brigade_types::webhook::SendResult;
 use crate::message::{WebhookMessage, identify_message, sign_message};
 use crate::{Job, Options};
 
-/// Time limit for one attempt, including the connection.
+/// Timeout for one attempt, including the time to connect.
 const TIMEOUT: Duration = Duration::from_secs(15);
-/// Maximum length of a result. The limit is needed because results are stored, and a receiver's certificate can affect their text.
+/// Maximum length of the result text. The limit is needed because results are stored, and an error message can include text from the
+/// receiver's certificate.
 const RESULT_CHARS_MAX: usize = 200;
 
 pub struct Sender {
@@ -44,8 +45,8 @@ impl Sender {
     }
 
     async fn post_message(&self, Job { webhook, delivery }: &Job) -> Result<StatusCode, Box<dyn Error + Send + Sync>> {
-        // Check the URL again, because literal IP addresses bypass the client's resolver. The configuration may also have changed since
-        // the webhook was registered.
+        // Check the URL again, because the address check in the client's DNS resolver does not run for literal IP addresses. The
+        // configuration may also have changed since the webhook was registered.
         let url = self.options.parse_target(&webhook.url)?;
         let (id, timestamp_s) = (identify_message(delivery), wall_ms() / 1_000);
         let body = serde_json::to_string(&WebhookMessage::of(delivery))?;

@@ -10,16 +10,16 @@ use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use serde::{Deserialize, Serialize};
 
 const URL_BYTES_MAX: usize = 1_000;
-/// Applies to registration, and is shorter than the APIs' request timeouts. `Sender` has its own limit.
+/// DNS timeout when a webhook is registered. It is shorter than the APIs' request timeouts. `Sender` has its own timeout.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Networks that are not on the public Internet, from IANA's special-purpose registries. 168.63.129.16 is Azure's host agent.
-/// Only 2000::/3 is public in IPv6. Within it, Teredo and 6to4 tunnels can lead to internal IPv4 addresses.
+/// Networks that are not on the public Internet, from IANA's special-purpose registries. 168.63.129.16 is Azure's host agent. In IPv6, only
+/// 2000::/3 is public, and even that range includes Teredo and 6to4 addresses, which can tunnel to internal IPv4 addresses.
 const INTERNAL: &str = "0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 172.16.0.0/12 \
     192.0.0.0/24 192.0.2.0/24 192.88.99.0/24 192.168.0.0/16 198.18.0.0/15 198.51.100.0/24 203.0.113.0/24 224.0.0.0/3 \
     ::/3 4000::/2 8000::/1 2001::/23 2001:db8::/32 2002::/16 3fff::/20";
 
-/// The `webhooks` table of a configuration file. The API can't change it.
+/// The `webhooks` table in the configuration file. These settings can't be changed through the API.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
@@ -52,7 +52,7 @@ impl From<Network> for String {
     }
 }
 
-/// Why a URL can't receive webhooks. The error messages omit the URL's path and query, which may contain a key.
+/// Why a URL can't receive webhooks. The error messages omit the URL's path and query, which may contain a secret.
 #[derive(Debug, thiserror::Error)]
 pub enum TargetError {
     #[error(
@@ -70,7 +70,7 @@ impl Options {
         *self == Self::default()
     }
 
-    /// Checks a URL and the current addresses of its host. Returns the normalized URL.
+    /// Validates a URL and checks the addresses that its host currently resolves to. Returns the normalised URL.
     pub async fn check_target(&self, url: &str) -> Result<Url, TargetError> {
         let url = self.parse_target(url)?;
         if let Some(name) = url.domain() {
@@ -80,7 +80,7 @@ impl Options {
         Ok(url)
     }
 
-    /// Checks a URL without DNS. The parser normalizes octal, hexadecimal and shortened addresses.
+    /// Validates a URL without a DNS lookup. The parser normalises octal, hexadecimal and abbreviated IP addresses.
     pub(crate) fn parse_target(&self, text: &str) -> Result<Url, TargetError> {
         let url = Url::parse(text).map_err(|_| TargetError::Invalid)?;
         let has_user = !url.username().is_empty() || url.password().is_some();
@@ -113,7 +113,7 @@ impl Options {
     }
 }
 
-/// The HTTP client connects to exactly the addresses that were checked. DNS rebinding therefore has no effect.
+/// Ensures that the HTTP client connects only to addresses that have been checked, which prevents DNS rebinding.
 impl Resolve for Options {
     fn resolve(&self, name: Name) -> Resolving {
         let options = self.clone();
@@ -135,11 +135,12 @@ fn is_reserved(address: IpAddr) -> bool {
     INTERNAL.split(' ').any(|network| network.parse::<IpNet>().expect("the constant is valid").contains(&address))
 }
 
-/// Returns true for this machine's own address, and for its IPv6 subnet, where even internal machines have public addresses.
+/// Returns true if the address belongs to this machine or to its IPv6 subnet. This check is needed because, with IPv6, even machines on an
+/// internal network have public addresses.
 fn is_local(address: IpAddr) -> bool {
     let (any, prefix): (IpAddr, u8) =
         if address.is_ipv4() { (Ipv4Addr::UNSPECIFIED.into(), 32) } else { (Ipv6Addr::UNSPECIFIED.into(), 64) };
-    // Connecting a UDP socket selects the source address, but sends nothing.
+    // Connecting a UDP socket sends nothing, but makes the operating system choose the source address for this destination.
     let source = UdpSocket::bind((any, 0)).and_then(|socket| socket.connect((address, 9)).and(socket.local_addr()));
     source.is_ok_and(|source| IpNet::new(source.ip(), prefix).is_ok_and(|network| network.contains(&address)))
 }

@@ -43,7 +43,7 @@ fn rows(url: &str, answer: Result<String, String>, now_s: u64) -> Vec<Value> {
 fn certificate(line: &str) -> Option<(&str, u64)> {
     let (path, end) = line.strip_prefix(METRIC)?.split_once("\"} ")?;
     let end: f64 = end.trim().parse().ok()?;
-    // The expiry time is a whole number of seconds.
+    // The cast is lossless, because the expiry time is a whole number of seconds.
     (end >= 0.0).then_some((path, end as u64))
 }
 

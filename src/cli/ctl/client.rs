@@ -18,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_secs(40);
 /// Download timeout, long enough for a large backup over a slow connection.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(4 * 3_600);
 
-/// Responses other than problem documents are truncated to this many characters when printed.
+/// Maximum number of characters to print from an error response that is not a problem document.
 const ERROR_CHARS_MAX: usize = 500;
 
 pub struct Client {
@@ -49,12 +49,12 @@ impl Client {
         self.request(Method::GET, path, None, None).await
     }
 
-    /// Sends a request with a body. If the outcome is unknown, the request is retried only if the method is GET or PUT.
+    /// Sends a request with a body. If the outcome is unknown, only GET and PUT requests are retried.
     pub async fn send(&self, method: Method, path: &str, body: Value) -> Result<Value, Failure> {
         self.request(method, path, Some(body), None).await
     }
 
-    /// Like [`Client::send`], with an idempotency key, which becomes the new object's ID.
+    /// Like [`Client::send`], but also sends an idempotency key, which becomes the new object's ID.
     pub async fn send_with_key(&self, method: Method, path: &str, body: Value, key: &str) -> Result<Value, Failure> {
         self.request(method, path, Some(body), Some(key)).await
     }
@@ -76,14 +76,14 @@ impl Client {
         let problem: Value = serde_json::from_str(&text).unwrap_or_default();
         let why = match (problem["title"].as_str(), problem["detail"].as_str()) {
             (Some(title), detail) => format!("{title}: {}", detail.unwrap_or_default()),
-            // `/readyz` does not return a problem document.
+            // Fall back to the raw body. `/readyz`, for example, does not return a problem document.
             (None, _) => text.chars().take(ERROR_CHARS_MAX).collect(),
         };
         Err(format!("{status}: {}", escape_controls(why.trim())))
     }
 
-    /// Streams a file from the first replica that responds. If the transfer fails midway, starts over with the next replica and calls
-    /// `begin` for a new file.
+    /// Streams a file from the first replica that responds. If the transfer fails midway, starts over with the next replica, and calls
+    /// `begin` again to create a new output file.
     pub async fn download<W: std::io::Write>(
         &self,
         path: &str,
@@ -171,7 +171,7 @@ impl Client {
     }
 }
 
-/// Copies a response to `to`. An outer error means that writing failed; an inner error means that the transfer failed.
+/// Copies a response body to the writer `to`. The outer `Result` reports write errors, and the inner one reports transfer errors.
 async fn receive(
     mut from: reqwest::Response,
     to: &mut impl std::io::Write,

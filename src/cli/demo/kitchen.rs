@@ -1,4 +1,4 @@
-//! An open demo kitchen, shared by the demo and its control API. It kills replicas and robots on request, and brings them back.
+//! A running demo kitchen, shared by the demo and its control API. It kills replicas and robots on request, and later restarts them.
 
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
@@ -17,10 +17,11 @@ use super::{Args, control, say};
 use crate::cli::local::{Client, Processes, Record, Site};
 use crate::clock::boottime_ms;
 
-/// Interval between checks for replicas and robots that must be brought back.
+/// Interval between checks for replicas and robots that need to be restarted.
 const TICK: Duration = Duration::from_millis(100);
 
-/// Time limit for listing the orders for the live counts. It is short, so that the counts keep updating during a failover.
+/// Timeout for fetching the order list, which is used to compute the live counts. Kept short so that the counts keep updating during a
+/// failover.
 const LIST_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub struct Kitchen {
@@ -28,20 +29,20 @@ pub struct Kitchen {
     pub speed: u64,
     /// IDs of the orders that the demo placed directly in this kitchen.
     pub accepted: OnceLock<Vec<String>>,
-    /// Time of each kill of a leader, in milliseconds since boot.
+    /// Times at which the leader was killed, in milliseconds since boot.
     pub kills: Mutex<Vec<u64>>,
-    /// Lock this field last, and only briefly.
+    /// The kitchen's child processes. Acquire this lock after any others, and hold it only briefly.
     pub processes: Mutex<Processes>,
     pub robots: Mutex<Robots>,
     live: Mutex<Live>,
     record: PathBuf,
-    /// Whether replicas are also restarted if another program killed them.
+    /// Whether to also restart replicas that were killed by another program.
     restarts_all: bool,
     stop: CancellationToken,
     tasks: TaskTracker,
 }
 
-/// The part of the record that has been read, and the latest counts.
+/// State for the live counts: the part of the devices' record that has been read so far, and the latest tally.
 #[derive(Default)]
 struct Live {
     record: Record,
@@ -50,7 +51,7 @@ struct Live {
 }
 
 impl Kitchen {
-    /// Takes over the processes of an open kitchen, and serves its control API until `close` is called or `stop` is cancelled.
+    /// Takes ownership of a running kitchen's processes, and serves its control API until `close` is called or `stop` is cancelled.
     pub fn supervise(args: &Args, site: &Site, processes: Processes, stop: &CancellationToken) -> Result<Arc<Self>> {
         let kitchen = Arc::new(Self {
             client: site.client(),
@@ -96,7 +97,7 @@ impl Kitchen {
     }
 
     fn restart_replicas(&self, processes: &mut Processes) -> Result<()> {
-        // A replica exits with code 0 after SIGTERM.
+        // Also restart a replica that exited with code 0, because a replica exits with that code when it receives SIGTERM.
         processes.mark_dead(|status| self.restarts_all && (status.signal().is_some() || status.success()))?;
         processes.restart_dead()
     }
@@ -108,8 +109,8 @@ impl Kitchen {
         processes.check()
     }
 
-    /// Kills the leader, and returns its node ID. Returns None if there is no leader or if a replica is down. With `needs_all_ready`, a
-    /// replica counts as down until it has rejoined the others.
+    /// Kills the leader, and returns its node ID. Returns None if there is no leader or if a replica is down. If `needs_all_ready` is true,
+    /// also returns None if any replica is not ready yet.
     pub async fn kill_leader(&self, needs_all_ready: bool) -> Result<Option<u64>> {
         let mut kills = self.kills.lock().await;
         if needs_all_ready && !self.client.are_all_ready().await {
@@ -121,9 +122,11 @@ impl Kitchen {
         Ok(is_killed.then_some(leader))
     }
 
-    /// Returns the current counts. While the kitchen does not respond, only the number of burnt pizzas is updated.
+    /// Returns the current counts of lost, duplicate and burnt pizzas. While the kitchen is unresponsive, only the number of burnt pizzas
+    /// is updated.
     pub async fn count_live(&self) -> Result<Tally> {
-        // Read this first, so that the list contains every order that had been accepted.
+        // Read the accepted IDs before fetching the order list. Otherwise, an order accepted between the two reads would be missing from
+        // the list and would appear to be lost.
         let accepted = self.accepted.get().map_or(&[][..], Vec::as_slice);
         let orders = timeout(LIST_TIMEOUT, self.client.list_orders("all")).await.ok().flatten();
         let Live { record, offset, tally } = &mut *self.live.lock().await;

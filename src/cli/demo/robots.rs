@@ -1,4 +1,5 @@
-//! Cuts the power of one simulated robot at a time, and repairs it later. The kitchen is not told: it must notice the failure itself.
+//! Cuts power to one simulated robot at a time, and repairs the robot later. The kitchen is not notified, so it must detect the failure on
+//! its own.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -12,11 +13,11 @@ use crate::cli::device::Fault;
 use crate::device::line::DeviceLine;
 use crate::protocol::{DeviceId, DeviceKind};
 
-/// How long a robot stays without power.
+/// How long a robot's power stays off.
 const REPAIR_DELAY: Duration = Duration::from_secs(15);
 
 pub struct Robots {
-    /// Robots that can be broken, in the order of their turns.
+    /// Robots that can be broken, in the order in which they will be picked.
     turns: VecDeque<DeviceId>,
     state: State,
 }
@@ -28,14 +29,15 @@ enum State {
         robot: DeviceId,
         repair_at: Instant,
     },
-    /// The robot has power again, but the kitchen does not use it yet.
+    /// Power has been restored, but the kitchen is not using the robot yet.
     Starting {
         robot: DeviceId,
     },
 }
 
 impl Robots {
-    /// Prefers before-oven robots, because the loss of an after-oven robot can burn pizzas.
+    /// Chooses the order in which robots will be broken. Before-oven robots are preferred, because losing an after-oven robot can cause
+    /// pizzas to burn.
     pub fn of(devices: &[DeviceLine]) -> Self {
         let list =
             |kind| devices.iter().rev().filter(|d| d.kind == kind).map(|d| d.id.clone()).collect::<VecDeque<_>>();
@@ -60,7 +62,7 @@ impl Robots {
         Ok(Some(robot))
     }
 
-    /// Takes the next step of the recovery, if one is due. A step that fails is repeated by the next call.
+    /// Performs the next recovery step, if one is due. A failed step is retried on the next call.
     pub async fn recover(&mut self, kitchen: &Kitchen) {
         match &self.state {
             State::Working => {}
@@ -80,7 +82,8 @@ impl Robots {
     }
 }
 
-/// Releases the robot from quarantine, which repeated failures lead to. Returns true once the robot is connected and not quarantined.
+/// Releases the robot from quarantine, if it was quarantined after repeated failures. Returns true once the robot is connected and not
+/// quarantined.
 async fn return_to_work(kitchen: &Kitchen, robot: &DeviceId) -> bool {
     let Some(view) = kitchen.client.get(&format!("/v1/devices/{robot}")).await else { return false };
     view["life"] == "LIVE"

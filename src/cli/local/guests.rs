@@ -1,4 +1,5 @@
-//! The demo's guests. Each has a name and a number. One guest schedules an order for later, and then adds a pizza to it.
+//! The demo's simulated guests, each with a name and a display number. One guest schedules an order for later, and then adds a pizza to
+//! that order.
 
 use serde_json::{Value, json};
 
@@ -15,7 +16,7 @@ pub fn list_requests(n: u32, id: &str, mut order: Value, speed: u64) -> Vec<(Str
     order["display_number"] = (n + 1).to_string().into();
     order["guest_name"] = NAMES[n as usize % NAMES.len()].into();
     order["reference"] = format!("Shop/{:04}", n + 1).into();
-    // A larger order might not be ready in time, and would be refused.
+    // Schedule the order only if it has exactly two pizzas. A larger order could be refused, because it might not be ready in time.
     if n != FOR_LATER || order["items"].as_array().is_none_or(|items| items.len() != 2) {
         return vec![(path, order)];
     }

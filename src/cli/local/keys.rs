@@ -1,4 +1,4 @@
-//! Secures MQTT for a local kitchen with signatures, passwords and access rules, as enrolment does for a real site.
+//! Secures a local kitchen's MQTT traffic by setting up signatures, passwords and access rules. Enrolment does the same for a real site.
 
 use std::path::{Path, PathBuf};
 
@@ -11,8 +11,8 @@ use crate::device::line::{DeviceLine, Line};
 use crate::protocol::signature::SigningKey;
 use crate::{files, secret};
 
-/// Adds a signing key to the nodes' configurations, and passwords too if `closed` is true. Returns the path of a copy of the line file
-/// that contains the devices' keys.
+/// Adds a signing key to the nodes' configurations. If `closed` is true, also adds passwords. Copies the line's configuration file, adds
+/// the devices' keys to the copy, and returns the copy's path.
 pub(super) fn secure_kitchen(dir: &Path, configs: &mut [Config], line: Option<&Path>, closed: bool) -> Result<PathBuf> {
     let mut line = line.map_or_else(|| describe_built_in_line(&configs[0]), read_line)?;
     let key = secret::draw("");
@@ -44,7 +44,7 @@ fn close_brokers(dir: &Path, configs: &mut [Config], line: &mut Table) -> Result
     Ok(())
 }
 
-/// Returns the new user's password.
+/// Adds a user with a random password, and returns the password.
 fn add_user(passwords: &mut Passwords, user: &str) -> String {
     let password = secret::draw("");
     passwords.set(user, &password);
@@ -53,7 +53,7 @@ fn add_user(passwords: &mut Passwords, user: &str) -> String {
 
 fn read_line(path: &Path) -> Result<Table> {
     let mut line: Table = toml::from_str(&std::fs::read_to_string(path)?)?;
-    // Local brokers have no TLS, and a relative path would be wrong in the copy.
+    // Remove the CA path. Local brokers don't use TLS, and a relative path would no longer be valid in the copied file.
     line.remove("ca");
     Ok(line)
 }

@@ -27,9 +27,9 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 pub struct Processes {
     controllers: BTreeMap<u64, Controller>,
     devices: Child,
-    /// Standard input of the devices' process.
+    /// Standard input of the device process.
     faults: PipeWriter,
-    /// Paths of the configuration and log of each controller.
+    /// Configuration and log file paths for each controller.
     configs: BTreeMap<u64, (PathBuf, PathBuf)>,
 }
 
@@ -111,14 +111,14 @@ impl Processes {
         writeln!(self.faults, "{}", serde_json::to_string(fault)?).context("the devices are not running")
     }
 
-    /// Restarts killed controllers after `RESTART_DELAY`, including any that the user killed manually.
+    /// Restarts each killed controller once `RESTART_DELAY` has passed. This includes controllers that the user killed manually.
     pub fn revive(&mut self) -> Result<()> {
         self.mark_dead(|status| status.signal().is_some())?;
         self.restart_dead()?;
         self.check()
     }
 
-    /// Marks controllers for a restart if they have exited with a status that `is_killed` accepts.
+    /// Marks a controller for restart if it has exited and `is_killed` returns true for its exit status.
     pub fn mark_dead(&mut self, is_killed: impl Fn(ExitStatus) -> bool) -> Result<()> {
         for state in self.controllers.values_mut() {
             if let Controller::Running(child) = state

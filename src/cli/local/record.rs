@@ -1,4 +1,4 @@
-//! Reads the simulated devices' record of physical events and computes statistics from it.
+//! Reads the log of physical events that the simulated devices write, and computes statistics from that log.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -25,13 +25,13 @@ impl Record {
         Self(text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect())
     }
 
-    /// Appends the facts about pizzas that follow byte `offset` of the file. Returns the offset for the next call.
+    /// Reads the file from byte `offset`, and appends the facts that concern pizzas. Returns the offset for the next call.
     pub fn read_more(&mut self, path: &Path, offset: u64) -> std::io::Result<u64> {
         let (mut file, mut bytes) = (File::open(path)?, Vec::new());
         file.seek(SeekFrom::Start(offset))?;
         file.read_to_end(&mut bytes)?;
         bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1));
-        // Most facts are about leases, which a demo renews for as long as it runs.
+        // Keep only facts about pizzas. Most other facts are lease renewals, which would accumulate for as long as the demo runs.
         self.0.extend(Self::of(&String::from_utf8_lossy(&bytes)).0.into_iter().filter(|fact| fact.pizza.is_some()));
         Ok(offset + bytes.len() as u64)
     }
@@ -41,12 +41,14 @@ impl Record {
         self.0.iter().filter(move |f| f.event == event).filter_map(named)
     }
 
-    /// Counts how often each item was packed, by order number and item. Ignores pizzas that burnt, fell or were rejected.
+    /// Counts how many times each item was packed. The result is keyed by order number and item number. Ignores pizzas that were burnt,
+    /// dropped or rejected.
     pub fn delivered(&self) -> BTreeMap<(u64, u16), usize> {
         self.delivered_except(&BTreeSet::new())
     }
 
-    /// Like [`Record::delivered`], but also ignores the pizzas in `binned`, which people threw away unseen by the devices.
+    /// Like [`Record::delivered`], but also ignores the pizzas in `binned`. Staff threw those pizzas away by hand, so no device recorded
+    /// their removal.
     pub fn delivered_except(&self, binned: &BTreeSet<PizzaId>) -> BTreeMap<(u64, u16), usize> {
         let unfit = &self.unfit() | binned;
         let mut items: BTreeMap<(u64, u16), usize> = BTreeMap::new();
@@ -61,7 +63,7 @@ impl Record {
         self.0.iter().filter(|fact| fact.is_unfit()).filter_map(|fact| fact.pizza.as_deref()?.parse().ok()).collect()
     }
 
-    /// Counts the pizzas that stayed in a hot oven beyond their window.
+    /// Counts the pizzas that burnt because they stayed in a hot oven longer than their recipe allows.
     pub fn burnt(&self) -> usize {
         self.pizzas("burnt").map(|(pizza, _)| pizza).collect::<BTreeSet<_>>().len()
     }
@@ -72,7 +74,7 @@ impl Record {
         remade.map(|(pizza, _)| pizza).collect::<BTreeSet<_>>().len()
     }
 
-    /// Counts the attempts with more than one recorded start, and the items that were delivered more than once.
+    /// Returns the number of attempts that were started more than once, plus the number of items that were delivered more than once.
     pub fn made_twice(&self) -> usize {
         self.made_twice_except(&BTreeSet::new())
     }
@@ -100,8 +102,8 @@ impl Record {
         self.pizzas("packed").map(|(_, at)| at).max()
     }
 
-    /// Returns the failover time for each kill, in milliseconds. A failover ends when a device first accepts an instruction, other than a
-    /// query, from a later tenure.
+    /// Returns the failover time, in milliseconds, for each time the leader was killed. A failover is complete as soon as any device
+    /// accepts an instruction from a later tenure. Read-only queries are ignored.
     pub fn failovers_ms(&self, kills: &[u64]) -> Vec<u64> {
         let instructed = |f: &&DeviceFact| {
             f.event == "instructed" && !matches!(f.op.as_deref(), Some("state.get" | "facts.get") | None)

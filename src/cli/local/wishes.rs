@@ -1,8 +1,8 @@
-//! Adds prices, options and allergens to the demo's recipes, and makes some guests order those options.
+//! Adds prices, options and allergens to the demo's recipes. Also builds the demo's orders, some of which use these options.
 
 use serde_json::{Value, json};
 
-/// Turns a recipe from `GET /v1/recipes/{id}` into a request that adds a price, ingredients, allergens and options.
+/// Adds a price, ingredients, allergens and options to a recipe returned by `GET /v1/recipes/{id}`. Returns the result as a request body.
 pub fn add_options(mut recipe: Value) -> Value {
     recipe.as_object_mut().map(|fields| (fields.remove("id"), fields.remove("version")));
     let amount = if recipe["title"].as_str().is_some_and(|title| title.starts_with("Mar")) { 850 } else { 1_100 };

@@ -1,4 +1,4 @@
-//! Compares simulated lines and recommends one. The command line, the picture and the page all show the same `Comparison`.
+//! Compares simulated lines and recommends one. The terminal output, the chart and the web page all show the same `Comparison`.
 
 mod prices;
 mod sentences;
@@ -20,16 +20,16 @@ pub use verdict::{Advice, Gain, Verdict};
 
 use super::LinePlan;
 
-/// Requirements for a line to count as enough.
+/// Requirements that a line must meet.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub struct Goal {
-    /// Minimum share of orders on time. None for a single batch of pizzas, where only the throughput counts.
+    /// Minimum percentage of orders that must be ready on time. None for a single batch of pizzas, where only throughput matters.
     pub on_time_percent: Option<f64>,
-    /// Order rate that the line must sustain. None for recorded orders.
+    /// The order rate that the line must sustain. None if the simulation replays recorded orders.
     pub pizzas_per_hour: Option<f64>,
 }
 
-/// Line that `--reach` has found.
+/// The line found by `--reach`.
 #[derive(Clone, Copy, Debug)]
 pub struct Reached {
     pub line: LinePlan,
@@ -37,7 +37,7 @@ pub struct Reached {
     pub is_new_kitchen: bool,
 }
 
-/// Input for the verdict, apart from the results.
+/// Parameters for recommending a line, such as the goal and the prices. The simulation results are passed separately.
 pub struct Question<'a> {
     pub goal: Goal,
     pub prices: Prices,
@@ -58,7 +58,7 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Compares `lines`, which must not be empty, with the first of them.
+    /// Compares each entry in `lines` with the first one. `lines` must not be empty.
     pub fn new(mut lines: Vec<Summary>, question: &Question) -> Self {
         let is_new_kitchen = question.reached.is_some_and(|reached| reached.is_new_kitchen);
         let owned = (!is_new_kitchen).then_some(lines[0].line.plan);
@@ -70,7 +70,7 @@ impl Comparison {
         Self { goal: question.goal, start_ms: question.start_ms, lines, verdict }
     }
 
-    /// Returns the name of an entry of `lines`, with its policy if several policies were compared.
+    /// Returns the display name for an entry in `lines`, including its policy if several policies were compared.
     pub fn name(&self, summary: &Summary) -> String {
         match self.lines.iter().all(|other| other.policy == summary.policy) {
             true => summary.line.name.clone(),
@@ -78,7 +78,8 @@ impl Comparison {
         }
     }
 
-    /// Describes how an entry of `lines` differs from the existing line. Empty if the layout says it all.
+    /// Returns a label for an entry in `lines`. The existing line is labelled "today". A line that extends it is labelled with the extra
+    /// devices, such as "+1 oven". Any other line gets an empty label, as do all lines for a new kitchen.
     pub fn label(&self, summary: &Summary) -> String {
         let (first, line) = (self.lines[0].line.plan, summary.line.plan);
         match self.verdict.advice {

@@ -19,7 +19,8 @@ pub struct Prices {
 }
 
 impl Prices {
-    /// Returns the price of the devices to buy to get from `owned` to `line`. None if one of their prices is unknown.
+    /// Returns the cost of the devices that must be bought to expand the layout `owned` to the layout `line`. Returns None if the price of
+    /// any of those devices is unknown.
     pub fn price_change(&self, owned: Option<LinePlan>, line: LinePlan) -> Option<f64> {
         self.prep.or(self.oven).or(self.finish)?;
         let price_stage = |(stage, price): (Stage, Option<f64>)| match stage.count_new(owned, line) {
@@ -29,7 +30,8 @@ impl Prices {
         Stage::ALL.into_iter().zip([self.prep, self.oven, self.finish]).map(price_stage).sum()
     }
 
-    /// Sorts `items` by the cost of their lines, cheapest first. Counts new devices instead if any price is unknown.
+    /// Sorts `items` by the cost of their line layouts, cheapest first. If any price is unknown, falls back to sorting by the number of
+    /// devices that must be bought.
     pub fn sort_by_cost<T>(&self, owned: Option<LinePlan>, items: &mut [T], line_of: impl Fn(&T) -> LinePlan) {
         let are_priced = items.iter().all(|item| self.price_change(owned, line_of(item)).is_some());
         items.sort_by_cached_key(|item| {

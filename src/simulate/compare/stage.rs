@@ -1,4 +1,5 @@
-//! The three stages at which a line can grow, and the differences between two lines.
+//! The three stages of a production line, each of which can be expanded with more devices. This module also compares two lines stage by
+//! stage.
 
 use serde::Serialize;
 
@@ -6,7 +7,7 @@ use crate::kitchen::Recipe;
 use crate::kitchen::limit::Bottleneck;
 use crate::simulate::LinePlan;
 
-/// Maximum number of devices at one stage, as in `LinePlan::from_str`.
+/// Maximum number of devices per stage. Matches the limit in `LinePlan::from_str`.
 const DEVICES_MAX: u32 = 200;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -47,7 +48,8 @@ impl Stage {
         }
     }
 
-    /// Returns the number of devices to buy for this stage to get from `owned` to `line`. Ovens of another type are all new.
+    /// Returns how many devices of this stage must be bought to upgrade from `owned` to `line`. If the oven type differs, all ovens must be
+    /// replaced.
     pub fn count_new(self, owned: Option<LinePlan>, line: LinePlan) -> u32 {
         let owned = owned.filter(|owned| self != Self::Oven || have_same_oven_type(*owned, line));
         self.count(line).saturating_sub(owned.map_or(0, |owned| self.count(owned)))
@@ -58,14 +60,15 @@ fn have_same_oven_type(a: LinePlan, b: LinePlan) -> bool {
     (a.slots_per_oven, a.conveyor) == (b.slots_per_oven, b.conveyor)
 }
 
-/// Returns the stages at which `line` has more devices than `owned`. Empty if the lines also differ in any other way.
+/// Returns the stages at which `line` has more devices than `owned`. Returns an empty list if the two lines differ in any other way.
 pub fn list_grown_stages(owned: LinePlan, line: LinePlan) -> Vec<Stage> {
     let keeps_all = Stage::ALL.iter().all(|stage| stage.count(line) >= stage.count(owned));
     let only_grows = keeps_all && have_same_oven_type(owned, line) && owned.cameras == line.cameras;
     Stage::ALL.into_iter().filter(|stage| only_grows && stage.count(line) > stage.count(owned)).collect()
 }
 
-/// Returns the smallest extension of `line` whose theoretical limit is at least `pizzas_per_hour`. None if a stage would be too large.
+/// Adds the minimum number of devices that `line` needs to reach a theoretical throughput of `pizzas_per_hour`. Returns None if a stage
+/// would need too many devices.
 pub fn grow_to_rate(mut line: LinePlan, menu: &[Recipe], pizzas_per_hour: f64) -> Option<LinePlan> {
     loop {
         let rate = line.steady_rate(menu)?;

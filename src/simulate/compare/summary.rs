@@ -1,4 +1,4 @@
-//! Condenses the runs of one line into the few figures that a buyer needs.
+//! Condenses the simulation results for one line layout into the few figures that a buyer needs.
 
 use std::collections::BTreeMap;
 
@@ -35,32 +35,33 @@ impl Figure {
     }
 }
 
-/// Results of one line and policy.
+/// Simulation results for one combination of line layout and policy.
 #[derive(Clone, Debug, Serialize)]
 pub struct Summary {
     pub line: Layout,
     pub policy: &'static str,
     pub runs: usize,
-    /// Packed pizzas divided by the time from the first order to the last pizza.
+    /// Throughput: the number of packed pizzas, divided by the time from the first order to the last packed pizza.
     pub pizzas_per_hour: Figure,
     /// Upper bound on the sustained throughput.
     pub limit_per_hour: f64,
     /// Share of the orders that were ready by their promised time. Refused orders count as late.
     pub on_time_percent: Figure,
-    /// 95th percentile of the time until an order is ready. Orders for later are excluded.
+    /// 95th percentile of the time until an order is ready. Scheduled orders are excluded.
     pub wait_minutes: Figure,
-    /// 90th percentile of the time between an order's first and last pizza.
+    /// 90th percentile of the time between packing an order's first pizza and packing its last.
     pub spread_minutes: f64,
     pub late_orders: f64,
     pub burnt: f64,
     pub bottleneck: Stage,
     /// Utilization of each stage, in the order of `Stage::ALL`.
     pub busy_percent: [f64; 3],
-    /// Pairs of a time since the start and the mean wait of the orders placed around that time, in minutes.
+    /// Waiting times over the course of the run. Each point is a pair: a time since the start, and the mean wait (in minutes) of the orders
+    /// placed around that time.
     pub waits: Vec<(Millis, f64)>,
-    /// Price of the devices to buy, if known.
+    /// Total price of the devices that would have to be bought, if known.
     pub price: Option<f64>,
-    /// Cost of the late orders of one run, if known.
+    /// Cost of late orders per run, if known.
     pub late_cost: Option<f64>,
 }
 

@@ -1,15 +1,16 @@
-//! Chooses a line: the cheapest one that meets the goal, or else the one that helps most. `sentences` and the page put it into words.
+//! Chooses the cheapest line that meets the goal. If no line meets it, chooses the line that gives the biggest improvement. The `sentences`
+//! module and the web page turn this verdict into text.
 
 use serde::Serialize;
 
 use super::stage::list_grown_stages;
 use super::{Goal, Layout, Question, Stage, Summary, grow_to_rate};
 
-/// Smaller differences in the share of orders on time do not justify a purchase, in percentage points.
+/// Minimum improvement in the share of on-time orders that justifies a purchase, in percentage points.
 const ON_TIME_GAIN_MIN: f64 = 3.0;
-/// Smaller ratios of throughput do not justify a purchase.
+/// Minimum factor by which throughput must improve to justify a purchase.
 const THROUGHPUT_GAIN_MIN: f64 = 1.05;
-/// Smaller ratios of waiting time do not justify a purchase.
+/// Minimum factor by which waiting time must improve to justify a purchase.
 const WAIT_GAIN_MIN: f64 = 1.2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -21,13 +22,13 @@ pub enum Advice {
     Buy,
     /// Use a line that is not an extension of the existing one.
     Switch,
-    /// Use a smaller line, although the existing one is enough.
+    /// Use a smaller line. The existing one meets the goal, but is larger than necessary.
     Shrink,
     /// Build this line in a new kitchen.
     Build,
 }
 
-/// Figure in which the chosen line is better than the existing one.
+/// A metric on which the chosen line beats the existing one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Gain {
@@ -44,16 +45,16 @@ pub struct Verdict {
     pub choice: usize,
     /// Whether the chosen line meets the goal. None if there is no goal.
     pub is_enough: Option<bool>,
-    /// True if `--reach` has chosen the line.
+    /// True if the line was chosen by `--reach`.
     pub is_reached: bool,
     pub gains: Vec<Gain>,
-    /// Stages at which one more device was simulated and did not help.
+    /// Stages where adding one device did not help in the simulation.
     pub useless: Vec<Stage>,
-    /// Smallest line that could sustain the order rate in theory, if the chosen line can't.
+    /// The smallest line that could sustain the order rate in theory. Set only if the chosen line can't sustain that rate.
     pub at_least: Option<Layout>,
-    /// Cost of late orders that the chosen line saves in one run.
+    /// Money that the chosen line saves per run, because fewer orders are late.
     pub savings: Option<f64>,
-    /// Number of such runs after which the savings equal the price.
+    /// Number of runs needed for the savings to cover the purchase price. Each run represents one day.
     pub payback_days: Option<f64>,
 }
 
@@ -82,14 +83,15 @@ impl Verdict {
 }
 
 impl Goal {
-    /// Returns None if there is no goal. Compares the rounded share, because the reader sees that one.
+    /// Returns whether `summary` meets the goal, or None if there is no goal. Uses the rounded on-time percentage, because that is the
+    /// value shown to the user.
     pub fn is_met_by(&self, summary: &Summary) -> Option<bool> {
         let keeps_up = self.pizzas_per_hour.is_none_or(|rate| summary.limit_per_hour >= rate);
         Some(summary.on_time_percent.mean.round() >= self.on_time_percent? && keeps_up)
     }
 }
 
-/// Returns the index of the best line. Only lines with the first policy take part.
+/// Returns the index of the best line. Only lines with the same policy as `lines[0]` are considered.
 fn choose(lines: &[Summary], question: &Question) -> usize {
     let mut by_cost: Vec<usize> = (0..lines.len()).filter(|n| lines[*n].policy == lines[0].policy).collect();
     question.prices.sort_by_cost(Some(lines[0].line.plan), &mut by_cost, |n| lines[*n].line.plan);
@@ -126,7 +128,8 @@ fn advise(today: &Summary, chosen: &Summary, question: &Question) -> Advice {
     }
 }
 
-/// Returns the most telling gains. After `--reach`, the sentence already names a rate, so the throughput is left out.
+/// Returns the most significant improvements over the existing line. With `--reach`, throughput is omitted, because the recommendation
+/// already states a rate.
 fn list_gains(today: &Summary, chosen: &Summary, is_reached: bool) -> Vec<Gain> {
     let mut gains = Vec::new();
     gains.extend((!is_reached && has_more_throughput(chosen, today)).then_some(Gain::Throughput));
@@ -137,7 +140,8 @@ fn list_gains(today: &Summary, chosen: &Summary, is_reached: bool) -> Vec<Gain> 
     gains
 }
 
-/// Skips the stages that grow in `chosen`: a device that is useless alone can help together with another one.
+/// Returns the stages where an extra device did not help. A stage is omitted if the chosen line adds a device there, because a device that
+/// is useless on its own may still help in combination with another new device.
 fn list_useless(lines: &[Summary], chosen: &Summary) -> Vec<Stage> {
     let today = &lines[0];
     let is_useless = |stage: &Stage| {

@@ -11,7 +11,7 @@ pub struct Row {
     device: String,
     lane: u8,
     name: String,
-    /// Name of the stage, on its first row only.
+    /// Stage name. Set only on the first row of each stage.
     heading: Option<&'static str>,
 }
 

@@ -1,4 +1,4 @@
-//! Draws a comparison of lines as a slide: the answer, one row of bars for each line, and the waiting times.
+//! Draws a comparison of line layouts as a slide: the recommendation, one row of bars per layout, and the waiting times.
 
 use crate::simulate::compare::{Comparison, Figure, Summary, format_amount};
 
@@ -9,12 +9,12 @@ pub(super) const MARGIN: f64 = 48.0;
 pub(super) const SOFT: &str = "font-size=\"16\" fill=\"#555555\"";
 pub(super) const BOLD: &str = "font-weight=\"bold\"";
 const ROW: f64 = 54.0;
-/// Left edge of the first column of bars, and the distance between columns.
+/// X coordinate of the first column of bars, and the horizontal distance between columns.
 const COLUMNS: (f64, f64) = (392.0, 284.0);
 /// Length of the longest bar.
 const BAR: f64 = 160.0;
 
-/// Colours of the lines, from the palette by Okabe and Ito for colour-blind readers. The existing line is grey.
+/// Colours for the compared layouts, from the colour-blind-friendly Okabe-Ito palette. The existing layout is grey.
 const PALETTE: [&str; 7] = ["#6b6b6b", "#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"];
 
 /// A column of bars.
@@ -53,7 +53,8 @@ pub fn draw_comparison(comparison: &Comparison, assumptions: &str) -> String {
     )
 }
 
-/// Draws wrapped text below `y`, and advances `y`. SVG does not wrap text, so the width of a letter is estimated for a wide font.
+/// Draws wrapped text below `y`, and advances `y`. SVG does not wrap text, so this function breaks the lines itself, using a generous
+/// estimate of the character width.
 fn paragraph(content: &str, size: f64, style: &str, y: &mut f64) -> String {
     let letter = size * if style == BOLD { 0.62 } else { 0.55 };
     let mut rows: Vec<String> = Vec::new();

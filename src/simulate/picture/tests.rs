@@ -12,7 +12,7 @@ fn cooked(line: &str, mtbf_ms: Millis) -> (Plan, Outcome) {
     (plan, outcome)
 }
 
-/// Asserts that every tag is closed in the right order, and that all quotes are closed.
+/// Asserts that all tags are properly nested and all quotes are balanced.
 fn assert_balanced(svg: &str) {
     let mut open: Vec<String> = Vec::new();
     for tag in svg.split('<').skip(1) {
@@ -36,7 +36,7 @@ fn svg_shows_every_task_and_every_order() {
     assert!(outcome.spans.len() >= 12 * 5);
     assert_eq!(svg.matches("class=\"span\"").count(), outcome.spans.len());
     assert_eq!(svg.matches("class=\"order\"").count(), 12);
-    // One cross is in the legend.
+    // The legend always contains one cross.
     assert_eq!(svg.matches("class=\"failure\"").count(), 1);
     for name in ["b1", "b2", "oven3.1", "a2", "camera1"] {
         assert!(svg.contains(&format!(">{name}</text>")), "{name}");

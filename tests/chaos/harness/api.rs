@@ -1,4 +1,4 @@
-//! A client for the API of a kitchen's replicas. It records every call to the order API with its outcome, and never retries a call.
+//! A client for the API of a kitchen's replicas. It records every call to the order API, along with the outcome. It never retries a call.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::book::Recorder;
 use super::site::TOKEN;
 
-/// Request timeout. It exceeds the replica's own timeout, so that `outcome-unknown` responses still arrive.
+/// Request timeout. It is longer than the replica's own timeout, so that the client can still receive an `outcome-unknown` response.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Timeout for a read. A replica that takes longer is considered unresponsive.
@@ -24,7 +24,7 @@ pub struct Api {
     recorder: Arc<Recorder>,
 }
 
-/// A response from any route.
+/// A response from any API route.
 pub struct Reply {
     /// HTTP status, or 0 if there was no response.
     pub status: u16,
@@ -153,7 +153,7 @@ fn meaning(ask: &Ask, reply: &Reply) -> Answer {
     }
 }
 
-/// Returns the number and recipe of each item of an order.
+/// Returns the number and recipe of each item in an order.
 fn list_items(order: &Value) -> Vec<(u32, String)> {
     let read = |pizza: &Value| {
         Some((pizza["id"].as_str()?.split('.').nth(1)?.parse().ok()?, pizza["recipe"].as_str()?.to_owned()))

@@ -1,5 +1,5 @@
-//! A faulty main backend. It sometimes refuses a request, responds too late or with an invalid body, or fails after it has stored the
-//! outcomes. It records all received outcomes in the history.
+//! A faulty main backend. It may refuse a request, respond too late, send an invalid body, or store the outcomes and then return an error.
+//! All outcomes that it receives are recorded in the history.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -34,7 +34,7 @@ enum Reaction {
     AnswerLate,
 }
 
-/// Reactions that the backend cycles through, one per request with outcomes.
+/// Reactions that the backend cycles through. Each request that contains outcomes gets the next reaction in the list.
 const REACTIONS: [Reaction; 8] = [
     Reaction::Normal,
     Reaction::Refuse,
@@ -63,7 +63,7 @@ struct Inner {
 #[derive(Default)]
 struct Known {
     turn: usize,
-    /// All orders for the kitchen. The backend keeps assigning each order until the kitchen reports a final status for it.
+    /// All orders for the kitchen. The backend keeps resending each assignment until the kitchen reports a final status for that order.
     orders: Vec<Assignment>,
     /// Last stored sequence number in each outcome series.
     last: BTreeMap<String, u64>,
@@ -117,7 +117,8 @@ impl Backend {
         let mut known = self.known();
         let last = REACTIONS[known.turn % REACTIONS.len()];
         if request.outcomes.is_empty() {
-            // A normal response would acknowledge all previous outcomes, so keep failing if the last request with outcomes failed.
+            // This request contains no outcomes, but a normal response would still acknowledge all outcomes sent earlier. So if the backend
+            // did not respond normally to the most recent request with outcomes, it must refuse this request too.
             return if matches!(last, Reaction::Normal) { Reaction::Normal } else { Reaction::Refuse };
         }
         known.turn += 1;

@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 
 use super::api::Api;
 
-/// Delay before a retry, and minimum delay between reads. It keeps the guests from overloading the replicas.
+/// Time to wait before a retry, and minimum time between reads. This prevents the guests from overloading the replicas.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Each guest tries to cancel one out of every `CANCELS` orders.
@@ -25,7 +25,7 @@ pub struct Guests {
 }
 
 impl Guests {
-    /// Starts `count` guests, each with one order at a time.
+    /// Starts `count` guests. Each guest has one order open at a time.
     pub fn start(runtime: &Runtime, api: &Arc<Api>, count: u64) -> Self {
         let (stop, accepted) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let start = |n| {
@@ -46,7 +46,7 @@ struct Guest {
     name: String,
     api: Arc<Api>,
     stop: Arc<AtomicBool>,
-    /// Call counter, used to pick replicas round-robin.
+    /// Number of calls so far. Used to pick replicas round-robin.
     turn: u64,
 }
 
@@ -85,7 +85,7 @@ impl Guest {
 
     /// Polls the order until it is closed, and collects it if it is ready.
     async fn wait_for_end(&mut self, order: &str) {
-        // Back off between reads. A few are enough, and each one slows down the history check.
+        // Back off between reads. The test needs only a few reads, and each one slows down the final history check.
         let mut pause = PAUSE;
         loop {
             let show = Ask::Show { order: order.to_owned(), stale: false };

@@ -1,5 +1,5 @@
-//! Simulates delayed and duplicate deliveries by recording and replaying the instructions on every broker, including those from previous
-//! tenures.
+//! Simulates delayed and duplicate deliveries. Records the instructions on every broker and replays them later, including instructions from
+//! previous tenures.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -34,7 +34,7 @@ impl Replayer {
         Self { brokers, instructions, tasks }
     }
 
-    /// Returns true if instructions from more than one tenure have been recorded.
+    /// Returns true if the recorded instructions span more than one leader epoch.
     pub fn has_outdated(&self) -> bool {
         let instructions = self.instructions.lock().unwrap();
         let latest = instructions.iter().map(|(_, _, epoch)| *epoch).max().unwrap_or(0);

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{TestKitchen, api};
 
 impl TestKitchen {
-    /// Returns the node that claims to be in charge. If several do, the highest epoch wins.
+    /// Returns the node that claims to be in charge. If several do, returns the one with the highest epoch.
     pub fn in_charge(&self) -> Option<u64> {
         let says = |node| {
             let cluster = self.runtime.block_on(self.api.get(node, "/v1/cluster?consistency=stale")).body;

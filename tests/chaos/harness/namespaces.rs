@@ -1,8 +1,8 @@
 //! Creates a kitchen's network namespaces: one per party, plus a bridge namespace for the test thread.
 //!
-//! A cut link behaves like an unplugged cable: packets are lost, and neither side gets an error. To cut a link, an entry with an unused MAC
-//! address is added to the sender's neighbour table. Dropping the value removes the namespaces, and moves the thread back to its original
-//! namespace.
+//! A cut link behaves like an unplugged cable: packets are lost, and neither side gets an error. To cut a link, the sender's neighbour
+//! table is given an entry that points to an unused MAC address. Dropping `Namespaces` removes the namespaces, and moves the thread back to
+//! its original namespace.
 
 use std::collections::BTreeSet;
 use std::fs::File;

@@ -69,7 +69,7 @@ fn place_of(history: &History, pizza: &str) -> Option<Place> {
 
 /// Removes the pizza from the given place in the simulated world. Returns false if no broker accepted the message.
 async fn clear(brokers: &[String], (device, lane): Place) -> bool {
-    // In this message, a robot's gripper is addressed like an oven's slot.
+    // Despite their names, the `oven` and `slot` fields can also identify a robot and its gripper.
     let fact_json = json!({ "ev": "discarded", "device": "cook", "oven": device, "slot": lane });
     for broker in brokers {
         if tokio::time::timeout(TIMEOUT, publish(broker, &fact_json)).await.unwrap_or(false) {

@@ -13,7 +13,7 @@ impl Running {
         kill_process(pid, signal).expect("the process can receive signals");
     }
 
-    /// Returns the exit code, or -1 if a signal ended the process. Returns None if it is still running.
+    /// Returns the exit code, or -1 if the process was terminated by a signal. Returns None if it is still running.
     pub fn exit_code(&mut self) -> Option<i32> {
         self.0.try_wait().expect("the child's status can be read").map(|status| status.code().unwrap_or(-1))
     }

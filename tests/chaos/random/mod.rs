@@ -1,7 +1,7 @@
 //! Injects random faults into busy kitchens. `make chaos MINUTES=10 SEED=7` runs this test.
 //!
-//! A run consists of two-minute rounds. Each round has a new kitchen and its own seed, so that its history is short enough to read, and a failed
-//! round can be repeated on its own. With `KILLS=200`, the test kills the leader 200 times, and injects no other faults.
+//! A run consists of two-minute rounds, each with a new kitchen and its own seed. This keeps each history short enough to read, and allows
+//! a failed round to be repeated on its own. With `KILLS=200`, the test kills the leader 200 times, and injects no other faults.
 
 mod report;
 mod schedule;
@@ -20,7 +20,7 @@ use schedule::Step;
 const ROUND: Duration = Duration::from_secs(120);
 /// Maximum number of leader kills per round when `KILLS` is set.
 const KILLS_PER_ROUND: u64 = 40;
-/// Number of guests. Together, they order more pizzas than the devices can make at the same time.
+/// Number of guests. Together, they order more pizzas than the devices can handle at once.
 const GUESTS: u64 = 8;
 
 fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
@@ -69,7 +69,8 @@ fn run_round(seed: u64, span: Duration, kills: Option<u64>, report: &mut Report)
         1 => Brokers::Mosquitto(1),
         _ => Brokers::Mosquitto(2),
     };
-    // An embedded broker without user accounts listens only on loopback, so the test needs proxies to cut its links.
+    // An embedded broker that has no user accounts listens only on the loopback interface. Connections to such a broker can be cut only by
+    // routing them through proxies.
     let wiring = if brokers == Brokers::Embedded { Wiring::Proxied } else { Wiring::Cuttable };
     let plan = Plan { brokers, wiring, snapshot_every: 150, ..Plan::default() };
     let mut kitchen = TestKitchen::open(&plan);

@@ -33,12 +33,12 @@ impl Report {
         self.open.push((what, at_ms));
     }
 
-    /// Returns the number of faults in which only the leader was killed.
+    /// Returns the number of faults that killed only the leader.
     pub fn kills_of_leaders(&self) -> u64 {
         self.injected.get(&FaultKind::KillLeader).copied().unwrap_or(0)
     }
 
-    /// Returns the required events that did not occur.
+    /// Returns the events in `needs` that the run did not exercise.
     pub fn not_exercised(&self, needs: &[Need]) -> Vec<String> {
         needs.iter().filter(|need| !self.exercised.contains(need)).map(ToString::to_string).collect()
     }
@@ -76,8 +76,8 @@ fn is_instruction(fact: &&DeviceFact) -> bool {
     fact.event == "instructed" && !matches!(fact.op.as_deref(), Some("state.get" | "facts.get") | None)
 }
 
-/// Returns the time from a fault to the next instruction that a device received, in milliseconds. If the fault ended a tenure, ignores
-/// instructions from that tenure.
+/// Returns the time between a fault and the next instruction that any device received, in milliseconds. If the fault ended a tenure,
+/// instructions from that tenure are ignored.
 fn recovery(instructions: &[&DeviceFact], what: FaultKind, at_ms: u64) -> Option<u64> {
     let before = instructions.iter().filter(|f| f.t_ms <= at_ms).filter_map(|f| f.epoch).max().unwrap_or(0);
     let counts = |f: &&&DeviceFact| f.t_ms > at_ms && (!what.ends_tenure() || f.epoch > Some(before));

@@ -1,5 +1,5 @@
-//! Generates random fault schedules. Each step consists of a fault, its duration and a pause. These are chosen up front, so that the
-//! sequence does not depend on the machine's speed.
+//! Generates random fault schedules. Each step consists of a fault, its duration and a pause. All three are chosen up front, so that the
+//! schedule does not depend on the machine's speed.
 
 use std::fmt;
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    /// Returns true if this fault ends the current tenure, so that devices get no instructions until the next one.
+    /// Returns true if this fault ends the current tenure. Devices then receive no instructions until the next tenure begins.
     pub fn ends_tenure(self) -> bool {
         matches!(self, Self::KillLeader | Self::KillTwo | Self::KillAll | Self::PauseLeader | Self::LeaderWithoutPeers)
     }
@@ -64,7 +64,7 @@ pub struct Step {
     duration: Duration,
     /// Pause after the repair.
     pause: Duration,
-    /// Selects one of several possible targets.
+    /// Random number used to pick the fault's target when there are several candidates.
     which: usize,
     /// Whether to replay instructions from previous tenures after the repair.
     replays_instructions: bool,
@@ -108,7 +108,7 @@ impl Step {
         Self { what, duration, pause, which: rng.random_range(0..2), replays_instructions: rng.random_range(0..3) == 0 }
     }
 
-    /// Injects the fault, repairs it after its duration, and pauses.
+    /// Injects the fault, waits for its duration, repairs it, and then pauses.
     pub fn run(self, kitchen: &mut TestKitchen, report: &mut Report, began: Instant) {
         let leader = kitchen.leader();
         let followers: Vec<u64> = [1, 2, 3].into_iter().filter(|n| *n != leader).collect();

@@ -1,6 +1,6 @@
-//! A broker in its own process: mosquitto if it is installed, otherwise `brigade broker`.
+//! Runs a broker in its own process: mosquitto if it is installed, otherwise `brigade broker`.
 //!
-//! Because it is a separate process, it survives when a replica is killed, and does not count towards a replica's memory and CPU time.
+//! As a separate process, the broker keeps running when a replica is killed, and does not count towards any replica's memory or CPU usage.
 
 use std::ffi::OsStr;
 use std::net::SocketAddr;

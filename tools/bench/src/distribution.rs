@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-/// Summary statistics. Fields of this type carry the unit as a suffix, as in `tcp_ms`.
+/// Summary statistics. This type has no unit, so each field that holds a `Distribution` has the unit in its name, as in `tcp_ms`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Distribution {
     /// Number of values.
@@ -37,7 +37,7 @@ pub struct Spread {
     /// Summary of the values.
     #[serde(flatten)]
     pub distribution: Distribution,
-    /// Inclusive upper bound and count of each bin. Each bound is about 25% higher than the previous one.
+    /// One pair per bin: its inclusive upper bound, and the number of values in it. Each bound is about 25% higher than the previous one.
     pub histogram: Vec<(f64, usize)>,
     /// All values in ascending order. Values in milliseconds have microsecond precision.
     pub values: Vec<f64>,
@@ -55,7 +55,7 @@ impl Spread {
     }
 }
 
-/// Bin edges within each decade.
+/// Edges of the histogram's bins within each power of ten.
 const EDGES: [&str; 10] = ["1", "1.25", "1.6", "2", "2.5", "3.15", "4", "5", "6.3", "8"];
 
 /// Counts the values in each bin, and omits the empty bins at both ends.

@@ -41,7 +41,7 @@ impl Follower {
         Ok(Self { messages, task })
     }
 
-    /// Waits for the `order_accepted` event of the given order, and returns its time of arrival.
+    /// Waits for the `order_accepted` event of the given order, and returns the time at which the event arrived.
     pub(super) async fn wait_for_order(&mut self, order: &str) -> Result<Instant> {
         let quoted = format!("\"{order}\"");
         while let Some((at, message)) = self.messages.recv().await {

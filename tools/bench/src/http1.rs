@@ -39,7 +39,7 @@ impl Connection {
         let stream = TcpStream::connect(address).await.with_context(|| format!("connect to {address}"))?;
         stream.set_nodelay(true)?;
         let (sender, connection) = handshake(TokioIo::new(stream)).await?;
-        // A connection error also makes the next request fail, so it can be ignored here.
+        // Ignore connection errors here, because they also make the next request fail.
         tokio::spawn(async { drop(connection.await) });
         Ok(Self { sender, host: address.to_string() })
     }

@@ -18,7 +18,7 @@ use super::process::{ResourceUsage, UsageMeasurement};
 
 /// Time to let a newly started kitchen settle before measuring.
 const SETTLING: Duration = Duration::from_secs(3);
-/// Concurrency and duration of the load that fills the kitchen before the restarts.
+/// Concurrency and duration of the load phase, which fills the kitchen with orders before the restarts.
 const CLIENTS: usize = 16;
 const LOAD: Duration = Duration::from_secs(4);
 /// Number of restarts.
@@ -37,7 +37,7 @@ pub(super) struct Figures {
     pub(super) resident_mib: Vec<f64>,
     /// Number of open orders that the restarted replica loads.
     pub(super) open_orders: Option<usize>,
-    /// Time from the start of the process until it is ready (`/readyz`).
+    /// Time from process start until the replica is ready (`/readyz`).
     pub(super) restart_ms: Spread,
 }
 

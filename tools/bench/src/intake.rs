@@ -1,8 +1,8 @@
 //! Measures how fast orders are accepted through the full API, with 1, 16, 64 and 256 clients. An order is acknowledged after a majority
 //! has stored it on disk and the leader has applied it.
 //!
-//! Each concurrency level gets a fresh kitchen, because every open order makes new orders more expensive. The kitchens are configured
-//! never to refuse orders for lack of capacity.
+//! Each concurrency level gets a fresh kitchen, because accepting an order takes longer when more orders are open. The kitchens are
+//! configured never to refuse orders for lack of capacity.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -34,7 +34,7 @@ pub(super) struct IntakeStep {
     pub(super) step: Step,
     /// Number of open orders at the end.
     open_orders: Option<usize>,
-    /// Number of elections under load. Any election means that a busy leader was wrongly considered dead.
+    /// Number of elections that occurred under load. Any election means that a busy leader was wrongly considered dead.
     pub(super) elections: u64,
     /// CPU usage of each replica under load, as a percentage of one core. The leader comes first.
     pub(super) cpu_pct: Vec<f64>,
@@ -82,7 +82,7 @@ pub(super) struct Customer {
 }
 
 impl Customer {
-    /// Connects. `name` makes this client's order IDs unique.
+    /// Opens a connection. `name` is used to make this client's order IDs unique.
     pub(super) async fn open(address: SocketAddr, name: usize) -> Result<Self> {
         Ok(Self { connection: Connection::open(address).await?, name, orders: 0 })
     }

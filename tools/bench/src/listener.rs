@@ -1,7 +1,8 @@
-//! Listens on every broker, and timestamps messages to and from devices with microsecond precision.
+//! Listens on every broker, and records when each message to or from a device arrives. The timestamps have microsecond precision, whereas
+//! the devices' own record has only millisecond precision.
 //!
-//! It subscribes to the devices' topics with the same QoS as the devices, so a broker forwards each message to both at the same time. The
-//! devices' own record has only millisecond precision. The listener publishes nothing, and reconnects when a broker restarts.
+//! The listener subscribes to the devices' topics with the same QoS as the devices, so a broker forwards each message to the listener and
+//! the device at the same time. The listener never publishes, and reconnects when a broker restarts.
 
 use std::time::{Duration, Instant};
 
@@ -13,8 +14,8 @@ use tokio::time::{sleep, timeout_at};
 use brigade_mqtt::{Client, Event, Message, Options, Qos};
 use brigade_protocol::{Cmd, DeviceId, Id, Leaf, State, Topic, decode};
 
-/// Maximum number of queued messages, enough for several seconds in a busy kitchen. A full queue blocks the connection and delays the
-/// timestamps.
+/// Maximum number of queued messages, enough for several seconds in a busy kitchen. If the queue fills up, the connection blocks and
+/// messages are timestamped too late.
 const QUEUE_MAX: usize = 16_384;
 /// Delay between reconnection attempts. It is short relative to the measured latencies.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
@@ -48,7 +49,7 @@ pub(super) struct BrokerListener {
 }
 
 impl BrokerListener {
-    /// Subscribes to the topics of a kitchen's devices on the given brokers, and waits until every broker has confirmed the subscription.
+    /// Subscribes to a kitchen's device topics on each of the given brokers, and waits until every broker has confirmed the subscription.
     pub(super) async fn at(brokers: &[String], kitchen: &str) -> Result<Self> {
         let kitchen: Id = kitchen.parse()?;
         let (sender, received) = mpsc::channel(QUEUE_MAX);
@@ -80,7 +81,7 @@ impl BrokerListener {
     }
 }
 
-/// Listens on one connection until it ends.
+/// Listens on one connection until it is closed.
 async fn listen(
     broker: usize,
     url: &str,
@@ -100,7 +101,7 @@ async fn listen(
                     return;
                 }
             }
-            // `BrokerListener::at` waits only for the first confirmation, so later ones can be dropped.
+            // `BrokerListener::at` waits only for the first subscription to be confirmed, so later confirmations can be dropped.
             Event::Subscribed => drop(granted.try_send(())),
             Event::Connected { .. } => {}
             Event::Ended(_) => return,
@@ -108,7 +109,8 @@ async fn listen(
     }
 }
 
-/// Decodes a message to or from a device. Skips retained messages, which are old, and `all/cmd`, which is not addressed to a single device.
+/// Decodes a message to or from a device. Skips retained messages, because they are old. Also skips `all/cmd`, because it is not addressed
+/// to a single device.
 fn decode_message(broker: usize, message: &Message) -> Option<ReceivedMessage> {
     let at = Instant::now();
     if message.is_retained() {

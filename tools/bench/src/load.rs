@@ -1,5 +1,5 @@
-//! Generates load from a fixed number of clients. Each client waits for the response before it sends its next request. Used for orders,
-//! the bare log and the baseline systems.
+//! Generates load from a fixed number of clients. Each client waits for the response before it sends its next request. Used to benchmark
+//! order placement, the Raft log on its own, and the baseline systems.
 
 use std::future::Future;
 use std::time::Duration;

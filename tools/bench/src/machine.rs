@@ -1,8 +1,8 @@
-//! Describes the machine and the build. Figures from different machines or builds can't be compared.
+//! Describes the machine and the build, because results from different machines or builds can't be compared.
 
 use serde::Serialize;
 
-/// Machine and build of a run.
+/// The machine and build used for a run.
 #[derive(Debug, Serialize)]
 pub(super) struct Machine {
     version: &'static str,
@@ -12,7 +12,7 @@ pub(super) struct Machine {
     cores: usize,
     /// Operating system name and version.
     system: String,
-    /// One-minute load average before the run. A value above a few tenths means that other programs skewed the results.
+    /// One-minute load average before the run. If it is more than a few tenths, other programs have skewed the results.
     load_before: f64,
 }
 
@@ -45,7 +45,7 @@ impl Machine {
     }
 }
 
-/// Returns the one-minute load average, the first number of /proc/loadavg.
+/// Returns the one-minute load average, which is the first field in /proc/loadavg.
 fn load_in(text: &str) -> Option<f64> {
     text.split_whitespace().next()?.parse().ok()
 }

@@ -1,4 +1,4 @@
-//! Measures replica memory usage with many orders archived on disk.
+//! Measures how much memory a replica uses when its on-disk archive contains many orders.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
@@ -25,7 +25,7 @@ pub struct Figures {
     resident_mib: Vec<f64>,
 }
 
-/// Places and cancels orders until `archived` of them are archived, then measures the memory.
+/// Places and cancels orders until the number of archived orders reaches `archived`, then measures memory usage.
 pub async fn measure(archived: u32, stop: &CancellationToken) -> Result<Figures> {
     // Run the broker in this process, so that the replicas' figures don't include its memory.
     let broker = tokio::task::spawn_blocking(|| Broker::start(BrokerOptions::loopback())).await??;

@@ -1,4 +1,4 @@
-//! Measures the resource usage of processes through /proc (see proc(5)), and runs third-party programs for the measurements.
+//! Measures the resource usage of processes through /proc (see proc(5)), and runs the third-party programs that the benchmarks need.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use std::time::Instant;
 use anyhow::{Context, Result};
 use tokio::process::{Child, Command};
 
-/// Directories where Debian installs servers, which may be missing from PATH.
+/// Directories where Debian installs server programs. These directories may be missing from PATH.
 const SERVER_DIRECTORIES: [&str; 3] = ["/usr/sbin", "/usr/local/sbin", "/usr/lib/rabbitmq/bin"];
 
 /// Returns the path of a program, if it is installed.
@@ -32,7 +32,8 @@ pub(super) fn start<A: AsRef<OsStr>>(
     command.spawn().with_context(|| format!("start {}", program.display()))
 }
 
-/// Kills processes, and waits until they have exited. If a measurement ends early, they are killed when their handles are dropped.
+/// Kills the processes, and waits for them to exit. If a measurement aborts before this call, the processes are killed when their handles
+/// are dropped.
 pub(super) async fn end(children: Vec<Child>) -> Result<()> {
     for mut child in children {
         child.kill().await?;

@@ -17,12 +17,12 @@ pub(super) struct Row {
     /// Rate per second.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) per_s: Option<f64>,
-    /// Measured times, or values in the unit named in `what`.
+    /// Measured values. They are times, unless `what` specifies another unit.
     pub(super) value: Distribution,
-    /// Median divided by the limit named in `of`.
+    /// Ratio of the median to the baseline. The `of` field names the baseline.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) ratio: Option<f64>,
-    /// Name of the limit, such as `fdatasync`.
+    /// Name of the baseline, such as `fdatasync`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) of: Option<&'static str>,
 }
@@ -37,7 +37,8 @@ impl Row {
         Self { per_s: Some(step.per_s), ..Self::new(section, format!("{} {clients}", step.clients), &step.ms) }
     }
 
-    /// Adds the ratio of the median to a limit, if the limit was measured.
+    /// Divides the row's median by a baseline, and stores the result as the row's ratio. There is no ratio if the baseline was not
+    /// measured.
     fn compared_with(self, of: &'static str, limit: Option<f64>) -> Self {
         let Some(ratio) = limit.and_then(|limit| ratio(self.value.p50, limit)) else { return self };
         Self { ratio: Some(ratio), of: Some(of), ..self }
@@ -144,12 +145,13 @@ impl Figures {
         self.bare.as_ref()?.steps.iter().find(|step| step.clients == clients)
     }
 
-    /// Returns the time for one commit, as measured on the bare log with one client.
+    /// Returns the commit latency of the bare Raft log with one client.
     pub(super) fn commit_ms(&self) -> Option<f64> {
         Some(self.bare_step(1)?.ms.p50)
     }
 
-    /// Returns the time for one commit plus one message through the broker. This is the minimum time from an order to an instruction.
+    /// Returns the commit latency plus the latency of one message through the broker. This is the minimum time from an order to an
+    /// instruction.
     pub(super) fn commit_and_message_ms(&self) -> Option<f64> {
         Some(self.commit_ms()? + self.raw.as_ref()?.mqtt_ms.p50)
     }

@@ -1,6 +1,6 @@
-//! Measures the cost of signatures: for one instruction, and for the latency and failover of a whole kitchen.
+//! Measures the cost of signatures: the time per instruction, and the effect on a whole kitchen's latency and failover time.
 //!
-//! The kitchen measurements stop when an instruction arrives at a device, so they exclude the time to verify that instruction.
+//! The whole-kitchen measurements end when an instruction arrives at a device, so they exclude the time needed to verify that instruction.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -21,11 +21,11 @@ const INSTRUCTION: &[u8] =
 "op":"task.start","task":{"id":"17.0.0-prep","att":1,"pizza":"17.0.0","act":"prep","lane":0,
 "params":{"ms":60000,"recipe":"margherita"},"start_within_ms":10000,"max_ms":30000}}"#;
 
-/// Time for one `task.start`.
+/// Time to sign and to verify one `task.start`.
 #[derive(Debug, Serialize)]
 pub(super) struct Cost {
     sign_us: Distribution,
-    /// Includes the device library's check for replays.
+    /// Verification time, including the device library's replay check.
     verify_us: Distribution,
 }
 
@@ -48,7 +48,8 @@ pub(super) fn measure_cost() -> Result<Cost> {
     Ok(Cost { sign_us: Distribution::of(sign_us), verify_us: Distribution::of(verify_us) })
 }
 
-/// Runs each kind of kitchen twice, in an order that cancels out a steady drift in the machine's speed.
+/// Runs the kitchen four times: once without signatures, twice with them, and once more without them. This sequence cancels out any steady
+/// drift in the machine's speed.
 pub(super) async fn compare_kitchens(trials: u32, stop: &CancellationToken) -> Result<Comparison> {
     let mut samples: BTreeMap<&'static str, [Vec<f64>; 2]> = BTreeMap::new();
     for signed in [false, true, true, false] {

@@ -1,5 +1,5 @@
-//! Tests the output and plots of `brigade-bench`, and that stopping it leaves no processes behind. The tests measure only the bare log,
-//! which takes a few seconds, and don't check the values.
+//! Tests the output and plots of `brigade-bench`, and checks that stopping it leaves no processes behind. The tests run only the `bare`
+//! benchmark, which takes a few seconds. They don't check the measured values.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -42,7 +42,7 @@ fn command_of(pid: u32) -> String {
     String::from_utf8_lossy(&command.unwrap_or_default()).into_owned()
 }
 
-/// Returns the PIDs of the bare log replicas spawned by `parent`.
+/// Returns the PIDs of the replicas that `parent` spawned for the `bare` benchmark.
 fn replicas_of(parent: u32) -> Vec<u32> {
     let is_child = |pid: &u32| {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();

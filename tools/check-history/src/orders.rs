@@ -1,4 +1,4 @@
-//! Pairs the request and response facts of each order API call.
+//! Matches each recorded request to the order API with its recorded response.
 
 use std::collections::BTreeMap;
 
@@ -39,12 +39,12 @@ impl Call<'_> {
     }
 }
 
-/// Returns all calls about orders, ordered by the time of the request.
+/// Returns all order-related calls, sorted by request time.
 pub fn calls(history: &History) -> Vec<Call<'_>> {
     list_all_calls(history).into_iter().filter(|call| !matches!(call.ask, Ask::Menu { .. })).collect()
 }
 
-/// Like `calls`, but includes those about the menu.
+/// Like `calls`, but also includes menu calls.
 pub(crate) fn list_all_calls(history: &History) -> Vec<Call<'_>> {
     let mut calls: Vec<Call<'_>> = Vec::new();
     let mut at: BTreeMap<u64, usize> = BTreeMap::new();

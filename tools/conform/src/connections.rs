@@ -1,4 +1,4 @@
-//! Opens broker connections for the bench, for additional clients, and for impersonating the device.
+//! Opens broker connections for the test bench itself, for additional clients, and for clients that impersonate the device.
 
 use super::bench::Bench;
 use super::{Error, Options, Stop};
@@ -12,7 +12,8 @@ impl Bench {
     }
 }
 
-/// Returns the bench's subscriptions. They all use QoS 1, because a lower QoS would hide the QoS of the device's messages.
+/// Returns the bench's subscriptions. They all use QoS 1, because a subscription with a lower QoS would hide the QoS at which the device
+/// published each message.
 pub(super) fn filters(options: &Options) -> Vec<(String, Qos)> {
     let own = |leaf: Leaf| Topic::Device(options.device.clone(), leaf).name(&options.kitchen);
     let leaves = Leaf::FROM_DEVICE.into_iter().chain([Leaf::Lease]).map(own);

@@ -23,7 +23,7 @@ pub enum Verdict {
     },
     /// The rule was not tested.
     Skipped { reason: String },
-    /// The rule can't be checked from outside.
+    /// The rule can't be checked externally.
     NotCheckable { reason: String },
 }
 
@@ -48,7 +48,7 @@ impl Finding {
         Self { rule: id, section: format!("docs/devices/protocol.md#{section}"), says, verdict, took_ms }
     }
 
-    /// True if the rule can't be checked from outside.
+    /// True if the rule can't be checked externally.
     pub fn is_not_checkable(&self) -> bool {
         matches!(self.verdict, Verdict::NotCheckable { .. })
     }

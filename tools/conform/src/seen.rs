@@ -15,7 +15,7 @@ pub(super) struct Beat {
     pub(super) heartbeat: Heartbeat,
 }
 
-/// Messages received from the device. A message is live if it was not delivered as retained.
+/// Messages received from the device. A message is called "live" if the broker delivered it without the retain flag.
 #[derive(Debug, Default)]
 pub(super) struct Seen {
     pub(super) facts: Option<Facts>,

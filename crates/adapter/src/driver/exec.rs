@@ -1,4 +1,4 @@
-//! `--exec`: runs one program for each request. The stop and status commands run in the same way.
+//! `--exec`: runs one program for each request. The stop and status commands are run in the same way.
 
 use std::pin::pin;
 use std::process::ExitStatus;
@@ -13,7 +13,8 @@ use super::output::Output;
 use super::shell::{Program, Shell, describe_exit};
 use crate::message::{Answer, Failure, Message, Request};
 
-/// Time to read the remaining output. A process that has left the group can keep the pipes open forever.
+/// Timeout for reading the remaining output after the program exits. A child process that has left the process group could otherwise keep
+/// the pipes open forever.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 
 pub(super) async fn run_command(

@@ -28,7 +28,7 @@ impl Http {
         send_request(self.client.post(format!("{}/{}", self.url, request.verb)).json(request), listener).await
     }
 
-    /// Returns false if the server does not offer a status.
+    /// Requests the machine's status. Returns false if the server has no status endpoint.
     pub(super) async fn get_status(&self, listener: &Listener) -> Result<bool, Failure> {
         match send_request(self.client.get(format!("{}/status", self.url)), listener).await {
             Err(failure) if matches!(failure.code.as_str(), "HTTP_404" | "HTTP_405" | "HTTP_501") => Ok(false),
@@ -61,7 +61,7 @@ async fn read_body(mut response: Response) -> Result<String, Failure> {
     Ok(String::from_utf8_lossy(body.trim_ascii()).into_owned())
 }
 
-/// Omits the URL, because it may contain a password.
+/// Describes an HTTP error. The URL is omitted, because it may contain a password.
 fn describe_error(error: reqwest::Error) -> Failure {
     let error = error.without_url();
     let cause = std::iter::successors(error.source(), |cause| (*cause).source()).last();

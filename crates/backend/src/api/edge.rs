@@ -13,7 +13,7 @@ use super::problems::{Kind, Problem};
 
 /// Timeout for ordinary requests; longer than any transaction. Long polls use `LONG_POLL_TIMEOUT`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
-/// Timeout for long polls; exceeds the maximum wait of both exchanges and order polls.
+/// Timeout for long polls. It must exceed the maximum wait time for both kitchen exchanges and order polls.
 const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// Applies the timeout to a request and records its metrics.

@@ -1,7 +1,7 @@
-//! Extractors for handlers: IDs, queries, JSON bodies and the caller. Each returns an error response if its input is invalid.
+//! Extractors for handlers: IDs, queries, JSON bodies and the caller. Each extractor returns an error response if its input is invalid.
 //!
-//! Every handler that uses the backend must also take one of `Client`, `Operator` or `Caller`, which require a token that `guard` has
-//! admitted. A test checks this by calling every route in the OpenAPI document without a token.
+//! Every handler that uses the backend must also take a `Client`, `Operator` or `Caller` argument. These extractors require a token that
+//! `guard` has accepted. A test checks this by calling every route in the OpenAPI document without a token.
 
 use axum::extract::FromRequestParts;
 use axum::http::HeaderMap;
@@ -54,7 +54,8 @@ impl<S: Send + Sync> FromRequestParts<S> for Operator {
     }
 }
 
-/// Fails unless the caller has the token from the configuration. Otherwise, a thief could keep access by issuing new tokens.
+/// Fails unless the caller used the token from the configuration. Without this check, an attacker with a stolen token could retain access
+/// by issuing new tokens.
 pub fn require_root(caller: &Caller) -> Result<(), Problem> {
     let detail =
         "only operator_token can issue tokens: use it, or run `brigade backend token` or `brigade backend register`";

@@ -1,4 +1,4 @@
-//! Middleware that authenticates every request below `/v1/`, and records refused changes in the audit log.
+//! Middleware that authenticates every request under `/v1/`, and records refused changes in the audit log.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::store::AuditEntry;
 use super::problems::{Kind, Problem};
 use super::requester::{Actions, Word, describe_request};
 
-/// Passes the `Caller` to the handler. For a write request, also passes its `AuditEntry`.
+/// Authenticates the request, and passes the `Caller` to the handler. For a write request, also passes the request's `AuditEntry`.
 pub async fn guard(
     State((backend, actions)): State<(Backend, Arc<Actions>)>,
     route: MatchedPath,
@@ -27,7 +27,7 @@ pub async fn guard(
     next: Next,
 ) -> Result<Response, Problem> {
     let action = actions.find(request.method(), route.as_str());
-    // A request with an unsupported method has no action. It only returns an error.
+    // If the route does not support the method, there is no action to audit. Pass the request on, and let the router reject it.
     let Some(action) = action.filter(|_| route.as_str().starts_with("/v1/")) else {
         return Ok(next.run(request).await);
     };
@@ -70,15 +70,16 @@ pub async fn check_again(backend: &Backend, caller: &Caller) -> Result<(), Probl
     if backend.is_still_valid(caller).await? { Ok(()) } else { Err(Denial::Unauthenticated.into()) }
 }
 
-/// Returns the problem if the audit log should record it. Exchanges and quotes are routine, so only forbidden ones are recorded.
+/// Returns the response's problem type if the refusal should be recorded in the audit log. Requests to the exchange and quote endpoints are
+/// routine, so their refusals are recorded only if permission was denied.
 fn find_refusal(action: &str, response: &Response) -> Option<Kind> {
     let is_routine = matches!(action, "exchange" | "quote_order") && response.status() != StatusCode::FORBIDDEN;
     response.extensions().get().copied().filter(|_| response.status().is_client_error() && !is_routine)
 }
 
 async fn record_refusal(backend: &Backend, caller: &Caller, entry: AuditEntry) {
-    // Use whole seconds, because the limiter rounds each refill down. Otherwise, a bucket with a low rate would never refill during a
-    // flood of requests.
+    // Round the time down to whole seconds. This token bucket refills slowly, and the rate limiter rounds each refill down. With
+    // millisecond precision, a flood of requests would make every refill so small that it rounds to zero.
     if backend.0.limits.refusals.take(caller.key(), backend.now().ms / 1_000 * 1_000).is_err() {
         return;
     }

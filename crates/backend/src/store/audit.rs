@@ -1,4 +1,5 @@
-//! The audit log. A change and its record are written in the same transaction. Records are never deleted, so no request can displace them.
+//! The audit log. A change and its record are written in the same transaction. Records are never deleted, so a flood of requests can't push
+//! out older records.
 
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
@@ -8,17 +9,17 @@ use brigade_net::clock::wall_ms;
 use super::{Error, Role, Store, int, number, text};
 use crate::input::make_printable;
 
-/// Maximum length of each text in a record, in characters.
+/// Maximum length of each text field in a record, in characters.
 const TEXT_MAX: usize = 200;
 
-/// A requested change, as the audit log describes it.
+/// A requested change, as recorded in the audit log.
 #[derive(Clone, Debug, Default)]
 pub struct AuditEntry {
     /// Name of the caller's token.
     pub name: String,
-    /// `name`, followed by the name that the caller gave, if any.
+    /// The token's name, followed by the name that the caller supplied, if any.
     pub actor: String,
-    /// None for a command that accesses the database directly.
+    /// Role of the caller's token. None for a CLI command that accesses the database directly.
     pub role: Option<Role>,
     pub action: String,
     pub object: String,
@@ -29,7 +30,8 @@ pub struct AuditEntry {
 }
 
 impl AuditEntry {
-    /// Describes a `brigade backend` command. The actor's name contains a space, so no new token can have it.
+    /// Creates the entry for a `brigade backend` command. The actor is `command line`. No new token can have that name, because spaces are
+    /// not allowed in the names of new tokens.
     pub fn of_command(action: &str, object: String) -> Self {
         let name = "command line".to_owned();
         Self { actor: name.clone(), name, action: action.to_owned(), object, ..Self::default() }
@@ -49,7 +51,7 @@ pub struct AuditRow {
     pub entry: AuditEntry,
 }
 
-/// Selects the records for one page. An empty text matches all records.
+/// The filter criteria for one page of audit records. An empty text field matches all records.
 #[derive(Clone, Debug)]
 pub struct AuditFilter {
     pub actor: String,
@@ -57,7 +59,7 @@ pub struct AuditFilter {
     pub object: String,
     pub is_refused: Option<bool>,
     pub wall: std::ops::Range<u64>,
-    /// Only records with a lower sequence number.
+    /// Matches only records whose sequence number is lower than this.
     pub before: u64,
     pub limit: u64,
 }
@@ -75,7 +77,7 @@ impl Store {
         query.fetch_all(&self.read).await?.iter().map(record_of).collect()
     }
 
-    /// Records a request that changes nothing else in the database.
+    /// Writes an audit record on its own, for a request that makes no other change to the database.
     pub async fn record(&self, entry: AuditEntry) -> Result<(), Error> {
         self.write(move |c| Box::pin(async move { add_audit(c, &entry).await })).await
     }
@@ -95,7 +97,7 @@ fn record_of(row: &AnyRow) -> Result<AuditRow, Error> {
     Ok(AuditRow { seq: number(row, "seq")?, wall: number(row, "wall")?, entry })
 }
 
-/// Appends a record. Its texts are cleaned here, because the path of a refused request can contain anything.
+/// Appends a record. Its text fields are sanitized here, because the path of a refused request can contain arbitrary characters.
 pub async fn add_audit(connection: &mut AnyConnection, entry: &AuditEntry) -> Result<(), Error> {
     let sql = "INSERT INTO audit (wall, role, name, actor, action, object, detail, reason, refusal) \
                VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)";

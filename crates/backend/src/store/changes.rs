@@ -6,7 +6,7 @@ use brigade_protocol::Id;
 
 use super::{Error, Store, int, number, text};
 
-/// Value of `kitchen` in the notification that a token was revoked. It is not a valid ID.
+/// Special value of `kitchen` that marks a notification as a token revocation. It is not a valid ID.
 pub const REVOCATION: &str = "!";
 
 impl Store {
@@ -24,7 +24,7 @@ impl Store {
     }
 }
 
-/// Notifies other instances that an order has changed, and which kitchens are affected.
+/// Notifies other backend instances that an order has changed, and tells them which kitchens are affected.
 pub(super) async fn note(
     connection: &mut AnyConnection,
     kitchens: impl Iterator<Item = &Id>,
@@ -52,7 +52,7 @@ pub(super) async fn add_change(
     Ok(())
 }
 
-/// Deletes old changes. Every instance has already read them.
+/// Deletes changes that are old enough for every instance to have read them.
 pub async fn prune_changes(connection: &mut AnyConnection, before_wall: u64) -> Result<u64, Error> {
     let done = sqlx::query("DELETE FROM changes WHERE wall < $1").bind(int(before_wall)).execute(connection).await?;
     Ok(done.rows_affected())

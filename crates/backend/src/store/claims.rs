@@ -1,5 +1,6 @@
-//! Claims determine which instance polls a kitchen. If an instance stops renewing its claim, another one takes it over. It would do no harm if
-//! two instances polled the same kitchen, because the kitchen's row serializes the exchanges.
+//! A claim determines which backend instance polls a kitchen. If an instance stops renewing its claim, another instance takes over the
+//! claim. It would do no harm if two instances polled the same kitchen, because their exchanges are serialized by the lock on the kitchen's
+//! row.
 
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
@@ -30,8 +31,8 @@ impl Store {
     }
 }
 
-/// Claims an unclaimed kitchen, or takes over an existing claim if its beat is still `seen_beat`. Returns false if another instance won
-/// the race.
+/// Claims a kitchen for an instance. If the kitchen is already claimed, takes over the claim only if its renewal counter still equals
+/// `seen_beat`. Returns false if another instance won the race.
 pub async fn claim(
     connection: &mut AnyConnection,
     kitchen: &Id,
@@ -52,7 +53,7 @@ pub async fn claim(
     Ok(done.rows_affected() == 1)
 }
 
-/// Renews all claims that an instance holds, by incrementing their beats.
+/// Renews all claims that an instance holds, by incrementing their renewal counters (`beat`).
 pub async fn renew_claims(connection: &mut AnyConnection, instance: &str) -> Result<(), Error> {
     sqlx::query("UPDATE claims SET beat = beat + 1 WHERE instance = $1").bind(instance).execute(connection).await?;
     Ok(())

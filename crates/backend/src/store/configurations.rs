@@ -24,14 +24,15 @@ impl Store {
         })
     }
 
-    /// Returns the kitchen and version of each document. The kitchen is `""` for the global document.
+    /// Returns the kitchen ID and version of each document. The kitchen ID is `""` for the global document.
     pub async fn configuration_versions(&self) -> Result<Vec<(String, u64)>, Error> {
         let rows = sqlx::query("SELECT kitchen, version FROM configurations").fetch_all(&self.read).await?;
         rows.iter().map(|row| Ok((text(row, "kitchen")?, number(row, "version")?))).collect()
     }
 }
 
-/// Replaces a document if it still has the expected version, and returns the new version. Otherwise, returns the current version as an error.
+/// Replaces a document and returns its new version. If the stored document does not have the expected version, this method changes nothing
+/// and returns the current version as an error.
 pub async fn put_configuration(
     connection: &mut AnyConnection,
     kitchen: &str,

@@ -1,7 +1,7 @@
-//! The queue and log of webhook messages. A message is queued in the same transaction as the status change.
+//! The queue and delivery log for webhook messages. Each message is queued in the same transaction as the status change that it reports.
 //!
-//! Every instance sends messages. An instance claims a message by postponing its next attempt. If that instance dies, another one sends
-//! the message.
+//! Any backend instance can send messages. To claim a message, an instance postpones the message's next delivery attempt, so that other
+//! instances skip the message. If the claiming instance dies, another instance sends the message once it is due again.
 
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
@@ -16,7 +16,7 @@ use super::webhooks::webhook_of;
 use super::{AuditEntry, Change, Error, Store, add_audit, int, json, number, text, to_json};
 use crate::new_order::NewOrder;
 
-/// Duration of a claim: twice the time limit of an attempt.
+/// Duration of a claim: twice the timeout for a delivery attempt.
 const CLAIM_MS: u64 = 30_000;
 /// Maximum time for which a delivery stays pending.
 const PENDING_MS_MAX: u64 = 72 * 3_600_000;
@@ -33,8 +33,8 @@ fn delivery_of(row: &AnyRow) -> Result<Delivery, Error> {
     })
 }
 
-/// Queues the order's new status for each webhook that may see it. The caller must have locked the order's row, so that deliveries are
-/// numbered in sequence.
+/// Queues a status update for each webhook that is allowed to see the order. The caller must have locked the order's row, so that
+/// deliveries are numbered in sequence.
 pub(super) async fn queue_deliveries(
     connection: &mut AnyConnection,
     order: &Id,
@@ -59,7 +59,7 @@ pub(super) async fn queue_deliveries(
     Ok(())
 }
 
-/// Queues one delivery again, or all pending and failed ones. Returns false if the number is unknown.
+/// Requeues one delivery, or all pending and failed deliveries. Returns false if the delivery number is unknown.
 pub async fn redeliver(
     connection: &mut AnyConnection,
     id: String,
@@ -77,7 +77,8 @@ pub async fn redeliver(
     Ok(true)
 }
 
-/// Fails deliveries that have been pending for too long. If a receiver hangs, most of them never use up their attempts.
+/// Marks deliveries as failed if they have been pending for too long. A limit on the number of attempts is not enough. If a receiver hangs,
+/// most deliveries to it are attempted so rarely that they don't reach the limit.
 pub async fn expire_deliveries(connection: &mut AnyConnection, wall: u64) -> Result<(), Error> {
     let result = SendResult { wall, is_delivered: false, text: "not delivered within three days".to_owned() };
     let sql = "UPDATE deliveries SET state = 'failed', due_wall = $1, result = $2 \
@@ -110,7 +111,7 @@ impl Store {
         query.fetch_all(&self.read).await?.iter().map(delivery_of).collect()
     }
 
-    /// Replaces a delivery by compare-and-set. Returns false on a conflict.
+    /// Replaces a delivery using compare-and-set. Returns false on a conflict.
     async fn update_delivery(&self, new: Delivery, attempts: u32, due_wall: Option<u64>) -> Result<bool, Error> {
         let sql = "UPDATE deliveries SET state = $1, attempts = $2, failures = $3, due_wall = $4, result = $5 \
                    WHERE seq = $6 AND attempts = $7 AND $8 IN (-1, due_wall)";
@@ -127,7 +128,8 @@ impl Queue for Store {
 
     async fn list_due(&self) -> Result<Vec<Job>, Error> {
         let busy = "SELECT * FROM webhooks WHERE EXISTS (SELECT 1 FROM deliveries WHERE webhook = webhooks.id AND state = 'pending')";
-        // The shop is compared because it may change while a delivery is being queued, or between these queries.
+        // Select only deliveries for the webhook's current shop. Deliveries for a previous shop may exist, because the webhook's shop can
+        // change while a delivery is being queued, or between these two queries.
         let due = "SELECT * FROM deliveries d WHERE webhook = $1 AND state = 'pending' AND due_wall <= $2 AND NOT EXISTS \
                    (SELECT 1 FROM deliveries WHERE webhook = $1 AND order_id = d.order_id AND state = 'pending' AND seq < d.seq \
                    AND shop = $4) AND shop = $4 ORDER BY seq LIMIT $3";

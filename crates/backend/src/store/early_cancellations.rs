@@ -7,7 +7,7 @@ use brigade_types::ticket::{EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX};
 
 use super::{Error, int, text};
 
-/// Stores a cancellation, and deletes the client's oldest ones if it has too many. `client` is empty for an operator.
+/// Stores a cancellation. If the client now has too many stored cancellations, deletes the oldest ones. `client` is empty for an operator.
 pub async fn add_early_cancellation(
     connection: &mut AnyConnection,
     client: &str,
@@ -25,7 +25,7 @@ pub async fn add_early_cancellation(
     Ok(())
 }
 
-/// Returns the reason if this client or an operator has cancelled the order in advance.
+/// Returns the cancellation reason if this client or an operator cancelled the order before the order arrived.
 pub async fn find_early_cancellation(
     connection: &mut AnyConnection,
     client: &str,
@@ -39,8 +39,8 @@ pub async fn find_early_cancellation(
     query.fetch_optional(connection).await?.map(|row| text(&row, "reason")).transpose()
 }
 
-/// Prevents an order and its cancellation from being stored concurrently, in which case neither transaction might see the other. SQLite
-/// needs no lock, because it has only one writer.
+/// Locks an order ID, so that an order and its cancellation can't be stored concurrently. Otherwise, each transaction could miss the
+/// other's write. SQLite needs no lock, because it has only one writer.
 async fn lock_order_id(connection: &mut AnyConnection, order: &Id) -> Result<(), Error> {
     if connection.backend_name() == "PostgreSQL" {
         let sql = "SELECT 1 AS one FROM pg_advisory_xact_lock(hashtext($1))";

@@ -19,7 +19,7 @@ pub struct HistoryRow {
     pub wall: u64,
     /// State after the change.
     pub state: State,
-    /// Kitchen after the change.
+    /// Kitchen that was responsible for the order after this change.
     pub kitchen: Option<Id>,
     /// Assignment number after the change.
     pub assignment: u64,

@@ -1,4 +1,4 @@
-//! Reads and writes webhooks. `deliveries` contains their messages.
+//! Reads and writes webhooks. The `deliveries` module handles the messages that are sent to them.
 
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
@@ -22,7 +22,7 @@ impl Store {
         row.as_ref().map(webhook_of).transpose()
     }
 
-    /// Returns the number of deliveries in each of `DeliveryState::ALL`.
+    /// Returns the number of deliveries in each state, in the order of `DeliveryState::ALL`.
     pub async fn count_deliveries(&self, id: &str) -> Result<[u64; 3], Error> {
         let sql = "SELECT CAST(COUNT(*) AS BIGINT) AS total FROM deliveries WHERE webhook = $1 AND state = $2";
         let mut counts = [0; 3];
@@ -41,10 +41,11 @@ pub async fn put_webhook(
     rotate_secret: bool,
     entry: AuditEntry,
 ) -> Result<(), Error> {
-    // An earlier webhook with this ID may have left a delivery behind, if an order changed while that webhook was being removed.
+    // Delete any deliveries left over from an earlier webhook with this ID. A delivery can be left over if an order changes while the
+    // webhook is being removed.
     delete_orphans(connection, &new.id).await?;
     let shop = new.shop.unwrap_or_default();
-    // The new shop must not receive the deliveries of the old one.
+    // If the webhook now belongs to a different shop, that shop must not receive deliveries that were meant for the previous one.
     let sql = "DELETE FROM deliveries WHERE webhook = $1 AND shop <> $2";
     sqlx::query(sql).bind(&new.id).bind(&shop).execute(&mut *connection).await?;
     let sql = "INSERT INTO webhooks (id, url, shop, secret) VALUES ($1, $2, $3, $4) ON CONFLICT (id) DO UPDATE \

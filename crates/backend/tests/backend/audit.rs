@@ -1,4 +1,4 @@
-//! Tests the audit log, and the actor in an order's history.
+//! Tests the audit log, and the actor recorded in an order's history.
 
 use brigade_protocol::exchange::News;
 use reqwest::Method;

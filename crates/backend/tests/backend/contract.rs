@@ -29,7 +29,7 @@ fn documented_exchange_examples_match_code() {
     let read: ExchangeRequest = serde_json::from_value(request.clone()).unwrap();
     let read_answer: ExchangeAnswer = serde_json::from_value(answer.clone()).unwrap();
     let written = serde_json::json!({ "request": read, "answer": read_answer });
-    // The code must support every field in the examples.
+    // Every field in the examples must survive being parsed and serialized again.
     assert!(is_within(&request, &written["request"]), "{written:#}");
     assert!(is_within(&answer, &written["answer"]), "{written:#}");
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/golden/backend_exchange.json");

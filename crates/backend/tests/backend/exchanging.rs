@@ -120,7 +120,8 @@ both! {
         let long = LogLine { index: 1, text, ..LogLine::default() };
         let long = ExchangeRequest { logs: vec![long], ..line.kitchen.request() };
         let url = format!("{}/v1/kitchens/{k1}/exchange", line.url);
-        // The server rejects the body before it has read all of it, which may break the connection. So this request uses its own client.
+        // The server rejects the body before reading all of it, which may break the connection. This request therefore uses a separate HTTP
+        // client.
         if let Ok(response) = Dialer::plain().http().build().expect("the client can be built")
             .post(url).bearer_auth(&line.token).json(&long).send().await {
             assert_eq!(response.status(), StatusCode::PAYLOAD_TOO_LARGE);
@@ -138,7 +139,7 @@ both! {
         site.first.place("o1").await;
         line.turn(0).await;
         line.turn(0).await;
-        // The kitchen holds the order and has nothing to report, so the next exchange must wait instead of returning immediately.
+        // The kitchen already has the order and has nothing to report, so the next exchange must wait instead of returning immediately.
         let began = std::time::Instant::now();
         assert!(line.turn(300).await.assignments.is_empty());
         assert!(began.elapsed().as_millis() >= 300);

@@ -1,4 +1,4 @@
-//! Tests that a client can't reach another client's orders, and that a kitchen can't disturb the others.
+//! Tests that a client can't access another client's orders, and that one kitchen can't interfere with the others.
 
 use brigade_backend::Options;
 use brigade_protocol::exchange::News;
@@ -52,7 +52,7 @@ both! {
     async fn client_keeps_its_orders_after_token_rotation(site: Site) {
         let (api, order) = (&site.first, json!({ "items": ["margherita"] }));
         api.register("k1").await;
-        // The operator is called ann, too.
+        // The operator is named "ann", like the client created below.
         api.put("/v1/orders/of-operator", &order).await;
         api.create(&api.add_client("old", "ann").await, "/v1/orders", "o1", &order).await;
         api.delete(&api.operator, "/v1/tokens/old").await;

@@ -1,4 +1,4 @@
-//! Tests routing by the kitchens' menus.
+//! Tests that routing takes the kitchens' menus into account.
 
 use serde_json::{Value, from_value, json};
 
@@ -9,7 +9,7 @@ async fn offer(line: &mut Line, funghi: Value) {
     line.turn(0).await;
 }
 
-/// Returns the chosen kitchen, or the type of the problem.
+/// Returns the chosen kitchen, or the problem type if the order is rejected.
 async fn route(site: &Site, id: &str, items: Value) -> String {
     let (_, body) = site.first.put(&format!("/v1/orders/{id}"), &json!({ "items": items })).await;
     body["kitchen"].as_str().or(body["type"].as_str()).unwrap().replace("urn:brigade:problem:", "")

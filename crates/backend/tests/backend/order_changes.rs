@@ -1,4 +1,4 @@
-//! Tests orders for later, retries, early cancellations and changes to items.
+//! Tests scheduled orders, retries, early cancellations and item changes.
 
 use brigade_net::clock::wall_ms;
 use brigade_protocol::exchange::{Booking, ItemReport, News, Progress};

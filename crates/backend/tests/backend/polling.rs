@@ -72,7 +72,7 @@ async fn start(name: &str) -> (Leader, String) {
 }
 
 async fn register(instance: &Instance, name: &str, url: &str) {
-    // Nothing listens on the first URL: its port has just been released.
+    // Simulate a replica that is down: bind a port and release it, so that nothing is listening at the first URL.
     let dead = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let down = format!("http://{}", dead.local_addr().unwrap());
     drop(dead);

@@ -1,4 +1,4 @@
-//! Test support: starts a backend on a free port with its own database, and calls it.
+//! Test helpers that start a backend on a free port with its own database, and send requests to it.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub enum Kind {
     Postgres,
 }
 
-/// Defines a test for each database: `both! { async fn name(site: Site) { … } }`.
+/// Defines a test that runs against both databases: `both! { async fn name(site: Site) { … } }`.
 macro_rules! both {
     ($(async fn $name:ident($site:ident: Site) $body:block)*) => {
         $(
@@ -64,10 +64,10 @@ pub struct Instance {
     pub backend: Backend,
     pub url: String,
     pub operator: String,
-    /// The token from the configuration.
+    /// The root token (`operator_token` in the configuration).
     pub root: String,
     pub client: String,
-    /// How far the instance's monotonic clock is ahead of the machine's, in milliseconds.
+    /// How far the instance's monotonic clock is ahead of the system's monotonic clock, in milliseconds.
     pub ahead_ms: Arc<AtomicU64>,
     stop: CancellationToken,
     http: reqwest::Client,
@@ -85,11 +85,11 @@ pub async fn create_database(kind: Kind, dir: &std::path::Path) -> Option<Option
         Kind::Sqlite => format!("sqlite://{}", dir.join("brigade.db").display()),
         Kind::Postgres => tokio::task::spawn_blocking(postgres::fresh).await.unwrap()?,
     };
-    // `wait_for` polls without pauses.
+    // Raise the rate limit, because `wait_for` polls in a tight loop.
     Some(Options { database, requests_per_s: 1_000_000, ..Options::default() })
 }
 
-/// Returns one field of all items on a page.
+/// Returns the value of `field` for each item on a page.
 pub fn column(page: &Value, field: &str) -> Vec<Value> {
     page["items"].as_array().unwrap().iter().map(|item| item[field].clone()).collect()
 }
@@ -102,7 +102,7 @@ impl Site {
         Some(Self { options, first, _dir: dir })
     }
 
-    /// Starts another instance with the same database.
+    /// Starts another backend instance that shares the same database.
     pub async fn another(&self) -> Instance {
         Instance::start(self.options.clone()).await
     }
@@ -166,7 +166,7 @@ impl Instance {
         self.call(token, Method::DELETE, path, None).await
     }
 
-    /// Opens an order's event stream. Reading it fails if it has not ended after 30 s.
+    /// Opens an order's event stream. Reads fail if the stream is still open after 30 s.
     pub async fn follow(&self, token: &str, order: &str) -> reqwest::Response {
         let request = self.http.get(format!("{}/v1/orders/{order}/events", self.url)).bearer_auth(token);
         request.timeout(Duration::from_secs(30)).send().await.unwrap()
@@ -188,7 +188,8 @@ impl Instance {
         body
     }
 
-    /// Returns the root token for routes that can issue a kitchen's token, and the operator's token for all others.
+    /// Returns the token to use for a request to `path`. Routes that can issue kitchen tokens need the root token. All other routes use the
+    /// operator's token.
     fn token_for(&self, path: &str) -> &str {
         let issues = path.starts_with("/v1/kitchens/") && !path.ends_with("/configuration");
         if issues { &self.root } else { &self.operator }
@@ -236,14 +237,14 @@ pub struct Line {
 }
 
 impl Line {
-    /// Performs one exchange.
+    /// Performs one exchange with the backend.
     pub async fn turn(&mut self, wait_ms: u64) -> ExchangeAnswer {
         let answer = self.send(&self.kitchen.request(), wait_ms).await;
         self.kitchen.receive(&answer);
         answer
     }
 
-    /// Sends a request without passing the response to the kitchen.
+    /// Sends a request to the backend and returns the response. The simulated kitchen does not see the response.
     pub async fn send(&self, request: &ExchangeRequest, wait_ms: u64) -> ExchangeAnswer {
         let (status, body) = self.try_send(&self.kitchen.id, &serde_json::to_value(request).unwrap(), wait_ms).await;
         assert_eq!(status, StatusCode::OK, "{body}");

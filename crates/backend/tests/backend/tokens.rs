@@ -1,4 +1,4 @@
-//! Tests adding, revoking and expiry of tokens, the configured token, and the rate limits.
+//! Tests token creation, revocation and expiry, as well as rate limits and the token that is set in the configuration.
 
 use std::sync::atomic::Ordering;
 
@@ -43,7 +43,7 @@ both! {
         api.place("o1").await;
         let secret = api.add_client("t1", "shop").await;
         let streams = [api.follow(&secret, "o1").await, second.follow(&secret, "o1").await];
-        // Once one poll has been refused, the other one must be waiting.
+        // Start two long polls. Only one is allowed at a time, so when one of them is refused, the other is known to be waiting.
         let poll = || Box::pin(second.read(&secret, "/v1/orders/o1?after_revision=1&wait=60"));
         let (_, waiting) = futures::future::select(poll(), poll()).await.factor_first();
         assert_eq!(api.delete(&api.operator, "/v1/tokens/t1").await.0, 200);

@@ -63,8 +63,8 @@ async fn concurrent_cancel_and_start_give_consistent_status() {
     eprintln!("{started} of {} orders had been started before they were cancelled", orders.len());
 }
 
-/// Simulates a kitchen that processes orders and switches between the instances. It sometimes loses a response, returns an order, or stays
-/// silent until its order has moved.
+/// Simulates a kitchen that processes orders and switches between the backend instances. From time to time, the kitchen randomly drops a
+/// response, hands an order back, or stays silent until its order has been reassigned.
 async fn simulate_kitchen(
     mut line: Line,
     urls: [String; 2],
@@ -78,7 +78,7 @@ async fn simulate_kitchen(
         line.url.clone_from(&urls[(turn >> 33) % 2]);
         let accepted = line.kitchen.held.iter().find(|(_, mine)| mine.progress == Progress::Accepted);
         match ((turn >> 40) % 10, accepted.map(|(order, _)| order.clone())) {
-            // The response is lost, and the next request repeats this one.
+            // Simulate a lost response. The kitchen will then resend the same request.
             (0, _) => drop(line.send(&line.kitchen.request(), 0).await),
             (1 | 2, Some(order)) => line.kitchen.report_progress(&order, Progress::Returned),
             (3, Some(order)) => wait_until_moved(&line, &client, &order).await,
@@ -89,8 +89,9 @@ async fn simulate_kitchen(
     line
 }
 
-/// Sends nothing until the order has moved to another kitchen, for at most four seconds. Moving takes a while: an instance reads the exchange
-/// counters once a second, and must see the same value twice.
+/// Keeps the kitchen silent until the order has been reassigned, or for at most four seconds. Reassignment takes a while, because a backend
+/// instance must first see that the kitchen's exchange counter is unchanged between two reads, and it reads the counters only once a
+/// second.
 async fn wait_until_moved(line: &Line, client: &str, order: &Id) {
     let until = Instant::now() + Duration::from_secs(4);
     let mut revision = 0;
@@ -107,8 +108,9 @@ async fn wait_until_moved(line: &Line, client: &str, order: &Id) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn order_is_started_by_exactly_one_kitchen() {
     let Some(mut site) = site().await else { return };
-    // With a lease of 0.3 s and a margin of 0.1 s, orders move constantly. The kitchens' clocks are frozen, so the kitchens never consider
-    // their leases expired. Only the STARTING rule then keeps two kitchens from starting the same order, which is the harder case.
+    // With a lease of 0.3 s and a margin of 0.1 s, orders are reassigned constantly. The kitchens' clocks are frozen, so the kitchens never
+    // consider their leases expired. This is the worst case. Only one safeguard then keeps two kitchens from starting the same order: a
+    // kitchen must wait for the backend to acknowledge STARTING before it starts an order.
     (site.options.lease_ms, site.options.margin_ms, site.options.unreachable_ms) = (300, 100, 150);
     let [one, two] = [site.another().await, site.another().await];
     let urls = [one.url.clone(), two.url.clone()];
@@ -160,7 +162,7 @@ async fn order_is_started_by_exactly_one_kitchen() {
     assert!(given > 5 && moved > 0, "too few orders changed kitchens: {seen}");
 }
 
-/// Checks the history of one order: revisions without gaps, one kitchen for each assignment, and READY at the end.
+/// Checks an order's history: the revisions are consecutive, each assignment has exactly one kitchen, and the final state is READY.
 fn check_history(order: &str, lines: &[Value]) {
     let mut owner: BTreeMap<u64, String> = BTreeMap::new();
     for (i, line) in lines.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Tests opening a database of the first schema version, and the SQLite files.
+//! Tests migration from the first schema version, and the handling of SQLite files.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -10,7 +10,7 @@ use sqlx::{AnyPool, AssertSqlSafe, SqlSafeStr};
 
 use super::support::{Instance, Kind, column, create_database};
 
-/// Creates the first schema. Each holder gets one order, whose ID is also the holder's token.
+/// Creates a database with the first schema version. Adds one order for each token, using the token as the order's ID.
 async fn fill_old_database(url: &str, serial: &str) -> AnyPool {
     sqlx::any::install_default_drivers();
     let pool = AnyPool::connect(url).await.unwrap();
@@ -72,7 +72,7 @@ async fn new_sqlite_files_are_private() {
     assert_eq!(read_modes(dir.path()), [0o600; 3]);
 }
 
-/// sqlx also accepts older SQLite versions, which can corrupt a database in WAL mode.
+/// Checks the version of the bundled SQLite. Older versions can corrupt a database in WAL mode, but sqlx still accepts those versions.
 #[tokio::test]
 async fn bundled_sqlite_contains_wal_fix() {
     let pool = sqlx::SqlitePool::connect("sqlite::memory:").await.unwrap();

@@ -63,7 +63,7 @@ both! {
 
     async fn delivery_without_attempts_fails_after_three_days(site: Site) {
         let (store, now) = (Store::open(&site.options).await.unwrap(), wall_ms());
-        // The row has no webhook, so no sender changes it.
+        // This delivery belongs to a webhook that does not exist, so no background sender will modify the row.
         let sql = "INSERT INTO deliveries (webhook, shop, order_id, notice, queued_wall) VALUES ('w', '', 'o1', '{}', $1)";
         let insert = sqlx::query(sql).bind(i64::try_from(now).unwrap());
         store.write(move |c| Box::pin(async move { Ok(insert.execute(c).await?.rows_affected()) })).await.unwrap();

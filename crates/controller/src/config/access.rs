@@ -17,8 +17,8 @@ const TOKEN_LENGTH_MIN: usize = 32;
 pub struct AccessConfig {
     /// Whether requests need a token. `open` is allowed only if the API listens on loopback.
     pub mode: Mode,
-    /// File with an admin token, which is valid in addition to the kitchen's own tokens. If this is not set, the leader
-    /// generates the first admin token.
+    /// Path of a file that contains an admin token. This token is accepted in addition to the tokens stored in the kitchen. If no file is
+    /// set, the leader generates the first admin token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub admin_token_file: Option<PathBuf>,
     /// Maximum number of requests per second for each token.
@@ -28,7 +28,7 @@ pub struct AccessConfig {
     /// Syslog server that receives the audit log over TCP: `host:port`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audit_syslog: Option<String>,
-    /// Public names under which a reverse proxy serves the web page: `host` or `host:port`.
+    /// Public host names at which a reverse proxy serves the web page: `host` or `host:port`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
 }
@@ -48,7 +48,7 @@ impl Default for AccessConfig {
 }
 
 impl AccessConfig {
-    /// Returns a configuration without tokens: every client that can reach the API has full access.
+    /// Returns a configuration that does not require tokens: every client that can reach the API has full access.
     pub fn open() -> Self {
         Self { mode: Mode::Open, ..Self::default() }
     }

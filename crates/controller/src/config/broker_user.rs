@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 
 use brigade_kitchen::NodeId;
 
-/// Placeholder passwords from the examples, which are rejected.
+/// Placeholder passwords used in the examples. These passwords are rejected.
 const PLACEHOLDERS: [&str; 2] = ["change-me", "changeme"];
 
 /// User name and password for the brokers.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BrokerUser {
-    /// A user that all nodes share. If None, this node connects as its own user.
+    /// User name shared by all nodes. If None, this node connects with its own user name.
     #[serde(default)]
     pub name: Option<String>,
     #[serde(default)]

@@ -1,7 +1,7 @@
-//! Selects the environment variables that are settings, for the controller and the main backend.
+//! Selects the environment variables that contain settings. Used by both the controller and the main backend.
 //!
-//! Kubernetes sets variables such as `BRIGADE_PORT=tcp://10.43.0.7:7400` for every Service whose name begins with `brigade`. These are
-//! ignored. All other unknown variables remain errors, so that a misspelt setting is noticed.
+//! Kubernetes sets variables such as `BRIGADE_PORT=tcp://10.43.0.7:7400` for every Service whose name begins with `brigade`. These service
+//! variables are ignored. Any other unknown variable is an error, so that a misspelt setting is noticed.
 
 use figment::providers::Env;
 
@@ -11,7 +11,7 @@ pub fn read_settings(prefix: &'static str) -> Env {
     Env::prefixed(prefix).filter(move |key| !ignored.contains(&format!("{prefix}{key}")))
 }
 
-/// Returns the names of the service variables that look like settings.
+/// Returns the names of the Kubernetes service variables that could be mistaken for settings.
 pub(super) fn list_service_variables() -> Vec<String> {
     let all = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
     let found = all.filter(|(name, value)| name.starts_with("BRIGADE_") && is_service_variable(name, value));

@@ -1,4 +1,4 @@
-//! The kitchen's title and business day. Only the API uses them: stored times are always in UTC.
+//! The kitchen's title and business day. These settings affect only the API; stored times are always in UTC.
 
 use std::net::SocketAddr;
 
@@ -24,7 +24,7 @@ pub struct SiteConfig {
     pub time_zone: String,
     /// Local time at which a business day begins, as `HH:MM`.
     pub day_starts_at: String,
-    /// URL of the control API of `brigade demo`, such as `http://127.0.0.1:7409`. Real kitchens have none.
+    /// URL of the `brigade demo` control API, such as `http://127.0.0.1:7409`. Not set in real kitchens.
     pub demo_url: Option<String>,
 }
 
@@ -35,7 +35,8 @@ impl Default for SiteConfig {
 }
 
 impl SiteConfig {
-    /// Returns true if all values are defaults. Generated files then omit the section, so that earlier releases can read them.
+    /// Returns true if all settings have their default values. In that case, the section is left out of generated configuration files, so
+    /// that those files remain readable by earlier releases.
     pub(super) fn is_default(&self) -> bool {
         *self == Self::default()
     }
@@ -49,7 +50,7 @@ impl SiteConfig {
         [title, demo_url, self.load_zone().err(), self.parse_day_start().err()].into_iter().flatten()
     }
 
-    /// Parses the query parameter `name` into milliseconds since 1970. A date stands for the start of that business day.
+    /// Parses the query parameter `name` into milliseconds since 1970. A date is interpreted as the start of that business day.
     pub fn parse_timestamp(&self, name: &str, text: Option<&str>) -> Result<Option<u64>, Fault> {
         let wall_ms = parse_timestamp(name, text)?;
         match text.and_then(|text| Date::strptime("%Y-%m-%d", text).ok()) {
@@ -58,7 +59,8 @@ impl SiteConfig {
         }
     }
 
-    /// Formats a time of day, such as `19:04`. UTC is named, because it is the default and rarely the reader's zone.
+    /// Formats a time of day, such as `19:04`. Times in UTC are labelled as such, because UTC is the default and is rarely the reader's
+    /// time zone.
     pub fn format_time(&self, wall_ms: u64) -> String {
         let format = if self.time_zone == "UTC" { "%H:%M UTC" } else { "%H:%M" };
         self.to_local(wall_ms).strftime(format).to_string()
@@ -78,8 +80,8 @@ impl SiteConfig {
 
     /// Returns the start of a business day, in milliseconds since 1970.
     pub fn find_day_start(&self, date: Date) -> Result<u64, String> {
-        // If a clock change skips the start time, the start is delayed by the length of the gap. If the time occurs twice, the first
-        // occurrence is used.
+        // Daylight saving time can skip or repeat the start time. If it is skipped, the day starts later by the length of the gap. If it
+        // occurs twice, the first occurrence is used.
         let start = self.load_zone()?.to_timestamp(date.to_datetime(self.parse_day_start()?));
         // Only the last days of the year 9999 are out of range.
         Ok(start.map_or(u64::MAX, |start| u64::try_from(start.as_millisecond()).unwrap_or(0)))
@@ -98,7 +100,8 @@ impl SiteConfig {
     }
 }
 
-/// Accepts only a loopback address and a port, because the URL becomes part of the page's Content Security Policy.
+/// Accepts only a URL that consists of a loopback address and a port, because the URL becomes part of the web page's Content Security
+/// Policy.
 fn is_loopback_url(url: &str) -> bool {
     let address = url.strip_prefix("http://").and_then(|address| address.parse::<SocketAddr>().ok());
     address.is_some_and(|address| address.ip().is_loopback())

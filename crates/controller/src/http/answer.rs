@@ -1,7 +1,8 @@
-//! Read and write helpers for request handlers. They also set the consistency headers on responses.
+//! Helpers that request handlers use for reads and writes. The helpers also set the consistency headers on responses.
 //!
 //! A read waits for the read barrier unless the caller accepts stale data. A write returns after this replica has applied it. The
-//! `brigade-index` header gives the log index that the response reflects. A client can follow events from that index without missing any.
+//! `brigade-index` header gives the log index that the response reflects. If a client starts an event stream from that index, it does not
+//! miss any events.
 
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use super::Api;
 use super::extract::Consistency;
 use super::problems::{Kind, Problem};
 
-/// Header that gives the log index at which the response was read.
+/// Header that contains the log index of the state that the response reflects.
 pub const INDEX_HEADER: HeaderName = HeaderName::from_static("brigade-index");
 /// Response header for stale reads. It contains the maximum age of the response in milliseconds, or `unknown`.
 pub const STALENESS_HEADER: HeaderName = HeaderName::from_static("brigade-staleness-ms");
@@ -55,7 +56,7 @@ impl<T> Answer<T> {
 }
 
 impl<T> Answer<Option<T>> {
-    /// Unwraps an optional body, failing with the problem from `otherwise` if it is None.
+    /// Unwraps an optional body. If the body is None, returns the error produced by `otherwise`.
     pub fn or(self, otherwise: impl FnOnce() -> Problem) -> Result<Answer<T>, Problem> {
         let Self { body, index, staleness, status } = self;
         Ok(Answer { body: body.ok_or_else(otherwise)?, index, staleness, status })
@@ -127,7 +128,7 @@ impl Api {
         }
     }
 
-    /// Proposes a caller's command to the log. If the kitchen refuses the command, returns the refusal as a problem.
+    /// Proposes a caller's command to the log. If the kitchen refuses the command, returns the refusal as a `Problem`.
     pub(super) async fn write(&self, asked: AuditContext, command: Command) -> Result<Reply, Problem> {
         match self.node().propose_for(asked, command, None).await?.reply {
             Reply::Refused(refusal) => Err(refusal.into()),
@@ -135,8 +136,8 @@ impl Api {
         }
     }
 
-    /// Waits until the database contains the state at log index `index`. A closed order is removed from memory shortly before it is written to the
-    /// archive.
+    /// Waits until the database contains the state at log index `index`. This is needed because a closed order is removed from memory
+    /// shortly before it is written to the archive.
     pub(super) async fn wait_until_written(&self, index: u64) -> Result<(), Problem> {
         let mut applied = self.node().applied_watch();
         let limit = Instant::now() + LEADER_WAIT;

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
-/// Maximum length of a description, in characters. A change to a long menu would not fit on one line.
+/// Maximum length of a description, in characters. Without a limit, a change to a large menu would not fit on one line.
 const LENGTH_MAX: usize = 500;
 
 /// Maximum length of a value, in characters.

@@ -31,7 +31,7 @@ pub async fn edge(State(api): State<Api>, request: Request, next: Next) -> Respo
     let begun = Instant::now();
     let method = request.method().clone();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());
-    // Lower bound on the log index that the handler will see.
+    // Read the applied index before running the handler, so that the handler sees a state at least as recent as this index.
     let index = api.node().applied_index();
     let mut response = if route == super::events::PATH {
         origin::check_origin(&api, request, next).await

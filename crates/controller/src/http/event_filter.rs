@@ -14,7 +14,7 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// Fails for an unknown kind, because the caller would otherwise wait forever.
+    /// Creates a filter. An unknown event kind is an error, because it would never match and the caller would wait forever.
     pub fn new(kinds: Option<&str>, order: Option<&OrderId>) -> Result<Self, Problem> {
         let find = |kind: &str| {
             let unknown = || Problem::new(Kind::BadQuery, format!("unknown event: use {}", EventWord::ALL.join(", ")));
@@ -24,7 +24,7 @@ impl Filter {
         Ok(Self { kinds, order: order.map(ToString::to_string) })
     }
 
-    /// Returns the entry with only the selected events, or None if it has none of them.
+    /// Returns the entry with only the matching events, or None if no event matches.
     pub fn apply(&self, line: Line) -> Option<Line> {
         if line.entry.events.iter().all(|event| self.selects(event)) {
             return Some(line);

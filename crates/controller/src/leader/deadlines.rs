@@ -1,9 +1,9 @@
-//! Proposes an entry when one of the kitchen's deadlines has passed. Deadlines are part of the replicated state, and
-//! the state machine decides which of them are due.
+//! Proposes an entry when one of the kitchen's deadlines has passed. Deadlines are part of the replicated state, and the state machine
+//! decides which of them are due.
 //!
-//! While a deadline is pending, this task proposes an entry every few seconds even if nothing else happens. A replica
-//! that has just started or resumed after a pause knows the kitchen's time only from the last entry. That entry must be
-//! recent, because this replica may be the next one to take charge.
+//! While a deadline is pending, this task also proposes an entry every few seconds, even if nothing else happens. This keeps the last
+//! entry's timestamp recent. A replica that has just started, or resumed after a pause, derives the kitchen time from that timestamp. Every
+//! replica needs an accurate kitchen time, because any of them may be the next to take charge.
 
 use std::time::Duration;
 
@@ -12,17 +12,16 @@ use tokio::time::Instant;
 use brigade_kitchen::{Command, Epoch, Kitchen};
 use brigade_replica::RaftNode;
 
-/// Maximum time to sleep. This limits the delay after a missed wake-up.
+/// Maximum sleep duration. This limits the delay that a missed wake-up can cause.
 const SLEEP_MAX: Duration = Duration::from_secs(1);
 
-/// Backoff if a deadline is still due after a proposal, so that retries do not flood the log.
+/// Time to wait if a deadline is still due after a proposal. This prevents retries from flooding the log.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Maximum interval between log entries while a deadline is pending.
 const QUIET_MAX: Duration = Duration::from_secs(5);
 
-/// Proposes `DeadlinesDue` whenever the earliest deadline has passed. Runs until a proposal fails, which ends the
-/// tenure.
+/// Proposes `DeadlinesDue` whenever the earliest deadline has passed. Runs until a proposal fails. A failed proposal ends the tenure.
 pub async fn run(node: RaftNode, epoch: Epoch) {
     let mut applied = node.applied_watch();
     let (mut index, mut last_entry) = (*applied.borrow_and_update(), Instant::now());

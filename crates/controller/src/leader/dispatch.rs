@@ -1,9 +1,8 @@
-//! Decides which messages to send to devices now. `due` selects them, mostly from the outbox, and `serve::dispatch`
-//! publishes them.
+//! Decides which messages to send to devices now. `due` selects the messages, mostly from the outbox, and `serve::dispatch` publishes them.
 //!
-//! An instruction is resent every second under the same ID until the device's state reflects the instruction, or until
-//! the instruction expires. A device receives instructions only after it has reported its state in this epoch. Before
-//! that, it is only asked for its state. Lost devices are skipped until they send heartbeats again.
+//! An instruction is resent every second with the same ID, until it either appears in the device's state or expires. A device receives
+//! instructions only after it has reported its state in this epoch. Until then, the leader only asks the device for its state. Lost devices
+//! are skipped until they send heartbeats again.
 
 use brigade_kitchen::{
     After, AttemptId, AttemptState, Device, DeviceId, Epoch, Instruction, InstructionId, Kitchen, Life, Millis, Op,
@@ -57,7 +56,8 @@ fn instructions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, now: M
     outgoing
 }
 
-/// Subtracts an instruction's age from its delay, because a device counts the delay from when it accepts the task.
+/// Subtracts the instruction's age from the task's start delay. The device starts its timer only when it accepts the task, so the task
+/// would otherwise start late.
 fn shorten_delay(cmd: &mut Cmd, age_ms: Millis) {
     if let protocol::Op::TaskStart(TaskStart { after: Some(protocol::After::Delay { ms }), .. }) = &mut cmd.op {
         *ms = ms.saturating_sub(age_ms);
@@ -77,7 +77,7 @@ fn is_due(kitchen: &Kitchen, instruction: &Instruction, epoch: Epoch, now: Milli
     }
 }
 
-/// Returns requests for devices to report their state or facts.
+/// Returns the requests that ask devices to report their state or facts.
 fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Millis) -> Vec<Outgoing> {
     let mut questions: Vec<(DeviceId, u64, protocol::Op)> = Vec::new();
     for device in kitchen.devices().filter(|d| d.standing != Standing::Retired) {
@@ -88,7 +88,7 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
         let other_boot = pulse.is_some_and(|p| device.boot != Some(p.boot));
         let seen = memory.reports.get(&device.id).filter(|r| pulse.is_none_or(|p| r.boot == p.boot));
         let behind = pulse.is_some_and(|p| seen.is_none_or(|r| r.rev < p.rev));
-        // Repeated requests would only disturb the cluster that the device obeys.
+        // Don't keep querying a device that obeys another cluster. That would only interfere with the other cluster.
         let is_foreign = device.is_foreign_to(epoch);
         if let Some(boot) = boot
             && (behind || (!is_foreign && (unheard || returned || other_boot)))
@@ -114,15 +114,15 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
     outgoing
 }
 
-/// Returns true if an oven has just rejected a bake as invalid. It may have a belt that the kitchen does not know about, because
-/// its facts were lost or were recorded by an older release.
+/// Returns true if an oven has just rejected a bake as invalid. The kitchen may then be unaware that the oven has a conveyor belt, either
+/// because the oven's `facts` message was lost or because an older release recorded that message.
 fn may_have_other_belt(device: &Device, report: &protocol::Report) -> bool {
     let has_rejected = report.results.iter().any(|(_, result)| *result == protocol::CommandResult::RejectedInvalid);
     device.facts.kind == protocol::DeviceKind::Oven && device.rest_until.is_some() && has_rejected
 }
 
-/// Returns the zone holds and resumes that have not been published in this tenure. Publishing them only reduces
-/// latency, because the next lease for each device contains the same information.
+/// Returns the messages that put zones on hold or resume them. Messages that have already been published in this tenure are omitted.
+/// Publishing the messages is only an optimization. Without them, each device would get the same information from its next lease.
 ///
 /// Zones whose names are not valid IDs are skipped, because no device can be in them.
 pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<AllCmd> {
@@ -132,8 +132,8 @@ pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<Al
     let (now, idx) = (&kitchen.meta().held_zones, kitchen.meta().index);
     let said = std::mem::replace(&mut memory.held_zones, now.clone());
     let held = now.difference(&said).map(|zone| (zone, ZoneOp::Hold));
-    // Don't send a resume if another hold still covers any of the devices, because it would release them too. The devices then learn of
-    // the change from their leases.
+    // Don't send a resume message if another hold still applies to any device in the zone, because the message would release that device
+    // too. In that case, the devices learn of the change from their leases.
     let is_free = |zone: &&String| {
         let mut devices = kitchen.devices().filter(|device| zone.is_empty() || device.facts.zone == **zone);
         !devices.any(|device| kitchen.is_held(&device.id))

@@ -49,8 +49,8 @@ pub struct HeartbeatRecorder {
 }
 
 impl HeartbeatRecorder {
-    /// Returns this replica's report for the other replicas. `with_node_state` adds the node ID and the state of the
-    /// disk.
+    /// Returns the report that this replica shares with the other replicas. Call `with_node_state` on the report to add the node ID and the
+    /// disk status.
     pub fn report(&self) -> HeartbeatReport {
         let now = boottime_ms();
         let ages_ms =
@@ -65,14 +65,13 @@ impl HeartbeatRecorder {
         self.lock_pulses().clone()
     }
 
-    /// Sets the broker connections that `report` checks to determine whether this replica is listening.
+    /// Stores the broker connections. The `report` method uses them to determine whether this replica is connected to a broker.
     pub fn use_links(&self, links: Arc<Links>) {
         *self.links.lock() = Some(links);
     }
 
-    /// Records heartbeats until this future is dropped or the connections are closed. Every message is acknowledged
-    /// immediately, because the node in charge has its own subscription, and a node that takes charge asks every device
-    /// for its state.
+    /// Records heartbeats until this future is dropped or the connections are closed. Every message is acknowledged immediately. This is
+    /// safe because the node in charge has its own subscription, and because a node asks every device for its state when it takes charge.
     pub async fn listen(&self, connections: &mut Connections) {
         while let Some(inbound) = connections.inbox.recv().await {
             self.receive(&inbound);

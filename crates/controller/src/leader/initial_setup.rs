@@ -19,19 +19,22 @@ use super::tenure::Shared;
 /// need a newer version.
 const RULES_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The same wait if only the default policy needs a newer version. `strict` is a safe substitute until then.
+/// Shorter timeout that replaces `RULES_TIMEOUT` if the default `n_minus_one` policy is the only setting that needs a newer rules version.
+/// A short wait is enough, because the kitchen can safely use the `strict` policy in the meantime.
 const POLICY_TIMEOUT: Duration = Duration::from_millis(200);
 
-/// The part of the initial setup that waits for a newer rules version.
+/// The part of the initial setup that is deferred until a newer rules version is in use.
 #[derive(Default)]
 pub struct Deferred {
     settings: Option<Settings>,
     recipes: Vec<Recipe>,
 }
 
-/// Applies the configured settings and menu to a new kitchen. If an earlier leader crashed before the menu was
-/// complete, adds the missing recipes. Returns the part that can't take effect yet, because a replica is
-/// missing or is running an older release.
+/// Applies the configured settings and menu to a new kitchen. If an earlier leader crashed while adding the menu, adds the remaining
+/// recipes.
+///
+/// Returns any settings and recipes that had to be deferred. They are deferred if they need a newer rules version, and a replica is
+/// unavailable or is running an older release.
 pub(super) async fn set_up_kitchen(shared: &Shared) -> Deferred {
     let (is_new, is_bare, missing) = shared.node.with_kitchen(|k| {
         let is_new = k.meta().ended.iter().sum::<u64>() == 0 && k.orders().next().is_none();
@@ -71,13 +74,13 @@ pub(super) async fn set_up_kitchen(shared: &Shared) -> Deferred {
     Deferred { settings: deferred, recipes: later }
 }
 
-/// A recipe that an operator has removed is not missing.
+/// Returns true if the kitchen has never had this recipe. A recipe that an operator has removed is not considered missing.
 fn is_missing(kitchen: &Kitchen, recipe: &Recipe) -> bool {
     kitchen.known_recipes().all(|known| known.id != recipe.id)
 }
 
-/// Applies the cluster ID, the maximum baking time, and any settings that were waiting for the rules version now in use. Called when a
-/// tenure begins and each time the rules version is raised.
+/// Sets the cluster ID and the maximum baking time. Also applies any deferred settings that the current rules version supports. Called when
+/// a tenure begins and each time the rules version is raised.
 pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Deferred) {
     let (rules, ceiling) = shared.node.with_kitchen(|k| (k.rules(), k.meta().bake_ms_max));
     if rules >= Rules::CLUSTER_ID {
@@ -101,7 +104,7 @@ pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Defe
     }
 }
 
-/// Gives the cluster a random ID, unless it has one.
+/// Assigns the cluster a random ID if it does not have one yet.
 async fn identify_cluster(shared: &Shared) {
     while shared.node.with_kitchen(|k| k.meta().cluster.id.is_none()) {
         if shared.propose(Command::IdentifyCluster { id: ClusterId(rand::random()) }).await != Some(Reply::Done) {

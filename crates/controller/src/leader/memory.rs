@@ -1,4 +1,4 @@
-//! In-memory state that the node in charge uses to track devices and sent messages. It is discarded when the tenure
+//! In-memory state that the node in charge keeps about devices and about the messages it has sent. This state is discarded when the tenure
 //! ends. All persistent data is in the kitchen's state.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,17 +16,17 @@ pub struct Pulse {
     pub heard_ms: Millis,
     /// Boot ID, which the device chooses at random when it powers up.
     pub boot: u64,
-    /// Index of the broker that delivered the heartbeat, in configuration order.
+    /// Index of the broker that delivered the heartbeat. Brokers are numbered in the order in which they are configured.
     pub link: usize,
     /// Revision of the device's state, according to its last heartbeat.
     pub rev: u64,
-    /// True if the device's will message has arrived since its last heartbeat.
+    /// True if the device's MQTT will message has arrived since the last heartbeat.
     pub will_arrived: bool,
-    /// The device's uptime when its last heartbeat arrived, in milliseconds. A delayed heartbeat understates the
-    /// uptime, so the value extrapolated from earlier heartbeats is used if it is higher.
+    /// The device's uptime at the moment its last heartbeat arrived, in milliseconds. A heartbeat that was delayed in transit reports too
+    /// low a value. This field is therefore the higher of the reported uptime and the uptime extrapolated from earlier heartbeats.
     pub up_ms: Millis,
-    /// Last time a heartbeat confirmed that the state proposed in this tenure was still current. Any newer state change
-    /// happened after this time.
+    /// Time of the last heartbeat whose state revision had already been proposed in this tenure. Any state change that has not been
+    /// proposed yet must have happened after this time.
     pub known_ms: Option<Millis>,
 }
 
@@ -35,7 +35,7 @@ impl Pulse {
     /// arrived (CLOCK_BOOTTIME).
     pub fn of(beat: &Heartbeat, link: usize, heard_ms: Millis, before: Option<&Self>) -> Self {
         let before = before.filter(|before| before.boot == beat.boot);
-        // Clock drift between the node and the device is at most 1%.
+        // Count only 99% of the elapsed time, because the device's clock may run up to 1% slower than this node's.
         let proven = |before: &Self| before.up_ms.saturating_add(heard_ms.saturating_sub(before.heard_ms) * 99 / 100);
         let up_ms = before.map_or(0, proven).max(beat.up_ms);
         let known_ms = before.and_then(|before| before.known_ms);
@@ -60,21 +60,22 @@ pub struct Memory {
     pub named: BTreeMap<InstructionId, Millis>,
     /// Devices that were marked lost. They get no leases until they are live again.
     pub withheld: BTreeSet<DeviceId>,
-    /// Devices that were marked lost, but whose log entry may not be committed yet.
+    /// Devices that were marked lost, but whose loss may not be committed to the log yet.
     pub unsettled: BTreeSet<DeviceId>,
-    /// Facts that the kitchen refused, for each device. They are not proposed again.
+    /// The `facts` message that the kitchen refused from each device. Refused facts are not proposed again.
     pub refused: BTreeMap<DeviceId, Facts>,
-    /// True once a warning has been logged about a conveyor oven that needs a newer rules version.
+    /// True once this node has warned in its log that a conveyor oven requires a newer rules version.
     pub has_deferred_conveyor: bool,
     /// Last proposed report from each device.
     pub reports: BTreeMap<DeviceId, Report>,
-    /// Boot ID and number of each device's current connection, to recognize will messages from older connections.
+    /// Boot ID and connection number of each device's current connection. Used to recognize a stale MQTT will message, which belongs to an
+    /// older connection.
     pub connections: BTreeMap<DeviceId, (u64, u64)>,
-    /// When all devices were last found to be silent (CLOCK_BOOTTIME). Such silence suggests a broker outage.
+    /// Last time at which all devices were silent at once, which suggests a broker outage (CLOCK_BOOTTIME).
     pub all_silent_at: Millis,
     /// Zones on hold, as last published in this tenure.
     pub held_zones: BTreeSet<String>,
-    /// Per-tenure counter for generating the IDs of messages that do not come from the log.
+    /// Counter that provides IDs for messages that do not come from the Raft log. It restarts with each tenure.
     pub questions: u32,
 }
 
@@ -87,7 +88,7 @@ impl Memory {
             && known(self.refused.len(), self.refused.contains_key(device))
     }
 
-    /// Records a heartbeat. Advances `known_ms` if the heartbeat's state revision has already been proposed.
+    /// Records a heartbeat. Advances `known_ms` if the state revision in the heartbeat has already been proposed.
     pub fn note_pulse(&mut self, device: &DeviceId, beat: &Heartbeat, link: usize, mono: Millis) {
         let mut pulse = Pulse::of(beat, link, mono, self.pulses.get(device));
         if self.reports.get(device).is_some_and(|report| report.boot == beat.boot && report.rev >= beat.rev) {
@@ -96,8 +97,8 @@ impl Memory {
         self.pulses.insert(device.clone(), pulse);
     }
 
-    /// Records that the kitchen refused a command. If it was a report, the device is asked for its state again. Refused
-    /// facts are not proposed again unless they change.
+    /// Records that the kitchen refused a command. If the command was a state report, the device is asked for its state again. If the
+    /// command contained the device's facts, those facts are not proposed again unless they change.
     pub fn refuse(&mut self, command: Command) {
         match command {
             Command::RecordReport { device, .. } => {
@@ -110,7 +111,7 @@ impl Memory {
         }
     }
 
-    /// Returns true if the device's facts were refused because its kind changed, and it has been retired since then.
+    /// Returns true if the device has been retired, and its facts were previously refused because it had changed its kind.
     pub fn may_retry_facts(&self, device: &Device) -> bool {
         let is_acceptable = |facts: &Facts| facts.kind != device.facts.kind && facts.check().is_ok();
         device.standing == Standing::Retired && self.refused.get(&device.id).is_some_and(is_acceptable)

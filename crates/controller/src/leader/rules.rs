@@ -1,8 +1,8 @@
 //! Raises the rules version as soon as all members support a newer one.
 //!
-//! A member blocks the upgrade if it has not reported to this process yet, or if it is down and last ran an older
-//! release. This ensures that the member can rejoin. If it is gone for good, an operator must remove it from the
-//! cluster.
+//! A member blocks the upgrade until it has reported its version to this process. A member that is down also blocks the upgrade if it last
+//! ran an older release. This ensures that the member can still rejoin later. If the member is permanently gone, an operator must remove it
+//! from the cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,13 +29,14 @@ pub fn due(
     known.min().filter(|known| *known > current)
 }
 
-/// Runs for the whole tenure. `deferred` holds any initial settings and recipes that are waiting for a newer rules version.
+/// Runs for the whole tenure. `deferred` contains any initial settings and recipes that can't be applied until the rules version has been
+/// raised.
 pub async fn run(shared: Arc<Shared>, mut deferred: initial_setup::Deferred) {
     loop {
         initial_setup::apply_deferred_settings(&shared, &mut deferred).await;
         if shared.node.with_kitchen(Kitchen::rules) >= shared.node.options().rules_max {
-            // This node is already at its highest allowed rules version, so there is nothing left to wait for. Waiting
-            // on `watch_status` would wake this task for every entry.
+            // This node is already at its highest allowed rules version, so no further upgrade is possible. Block forever instead of
+            // waiting on `watch_status`, which would wake this task for every entry.
             return std::future::pending().await;
         }
         if !raise_version(&shared).await {
@@ -66,7 +67,7 @@ async fn raise_version(shared: &Shared) -> bool {
             }
             continue;
         }
-        // A membership change updates the status, and a restarted replica reports its newest rules version again.
+        // Wait until the membership changes (which updates the status) or a restarted replica reports its newest supported rules version.
         let changed = tokio::select! {
             changed = heard.changed() => changed,
             changed = standing.changed() => changed,

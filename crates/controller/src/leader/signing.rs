@@ -1,5 +1,5 @@
-//! Signs this node's messages, and detects nodes and devices whose keys don't match its own. `link` and `serve` call it, so the pure
-//! decisions and the simulation never see a signature.
+//! Signs this node's messages, and detects nodes and devices whose keys don't match this node's key. This module is called from `link` and
+//! `serve`, so neither the decision logic nor the simulation handles signatures.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::Options;
 /// Maximum number of distinct warnings per minute, so that an attacker can't flood the log.
 const WARNINGS_MAX: usize = 32;
 
-/// Signing state for one set of broker connections, which serves at most one tenure.
+/// Signing state for one set of broker connections. Each set is used for at most one tenure.
 pub struct Signing {
     options: Arc<Options>,
     counter: AtomicU64,
@@ -32,8 +32,8 @@ impl Signing {
         Self { options, counter: AtomicU64::new(1), warnings: Mutex::default() }
     }
 
-    /// Signs a message if this node has a key. Devices ignore messages that arrive out of order on a topic, so only one task may
-    /// publish on each topic other than `ctl/leader`.
+    /// Signs a message if this node has a key. Devices ignore signed messages that arrive out of order on a topic, so only one task may
+    /// publish to each topic. This restriction does not apply to `ctl/leader`.
     pub fn sign_publication(&self, publication: Publication) -> Publication {
         let Some(key) = &self.options.signing_key else { return publication };
         let payload =
@@ -41,8 +41,9 @@ impl Signing {
         Publication { payload: payload.into(), ..publication }
     }
 
-    /// Returns true for a `ctl/leader` message that is not signed as this node would sign it. Followers check this too, so that a wrong
-    /// key is noticed before a failover.
+    /// Returns true if the signature on a `ctl/leader` message does not match this node's key. If this node has no key, any signed message
+    /// is a mismatch; if it has one, so is any unsigned message. Followers perform this check too, so that a wrong key is noticed before a
+    /// failover.
     pub fn is_foreign_announcement(&self, message: &Message) -> bool {
         if !message.topic().ends_with("/ctl/leader") {
             return false;
@@ -59,10 +60,11 @@ impl Signing {
         true
     }
 
-    /// Returns false if the message contains the facts of a device that must not join the kitchen.
+    /// Returns false if this is a `facts` message from a device that is not allowed to join the kitchen.
     pub fn admits_message(&self, kitchen: &Kitchen, topic: &Topic, message: &Message) -> bool {
         let Topic::Device(device, Leaf::Facts) = topic else { return true };
-        // Brokers let every user act as the device of the same name. Don't let the nodes' shared user join as a device.
+        // The brokers allow each user to publish on the topics of the device whose ID matches the user name. Anyone with the controllers'
+        // credentials could therefore join as a device. To prevent this, reject a device whose ID is the controllers' user name.
         if self.options.credentials.as_ref().is_some_and(|(user, _)| user == device.as_str()) {
             return false;
         }
@@ -85,7 +87,8 @@ impl Signing {
         true
     }
 
-    /// Devices that are already in the kitchen keep working, so that switching signatures on never stops a site.
+    /// Decides whether to admit a device that does not verify signatures. It is admitted only if it already belongs to the kitchen, so that
+    /// enabling signatures never brings a site to a halt.
     fn admits_unsigned_device(&self, kitchen: &Kitchen, device: &DeviceId) -> bool {
         let is_known = kitchen.device(device).is_some_and(|known| known.standing != Standing::Retired);
         let result = if is_known { "is UNSAFE" } else { "was refused" };

@@ -1,11 +1,11 @@
-//! Status of a node and its tenure, for the API, metrics and logs. It is purely informational.
+//! Status of a node, including whether it is in charge of the devices. Used only for the API, metrics and logs.
 
 use brigade_kitchen::{Epoch, NodeId};
 
-/// A node's tenure status, connections and counters.
+/// Whether a node is in charge of the devices, along with its connections and counters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
-    /// True from `take_charge` to `hand_over`.
+    /// True between the calls to `take_charge` and `hand_over`.
     pub in_charge: bool,
     /// Epoch of the node's current tenure, or of its last one.
     pub epoch: Option<Epoch>,
@@ -20,7 +20,7 @@ pub struct Status {
     pub instructions_published: u64,
     /// Number of start leases sent by this process.
     pub leases_answered: u64,
-    /// Number of rejected payloads: invalid or excess MQTT messages, and reports that the kitchen refused.
+    /// Number of rejected payloads. Counts MQTT messages that were invalid or exceeded a limit, and reports that the kitchen refused.
     pub payloads_refused: u64,
     /// Replicas whose disks are nearly full. Only known while this node is in charge.
     pub storage_low: Vec<NodeId>,
@@ -37,10 +37,10 @@ pub struct BrokerStatus {
 /// State of this node's connection to the main backend.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BackendStatus {
-    /// URL of the instance that was contacted last. Empty in poll mode.
+    /// URL of the most recently contacted backend instance. Empty in poll mode.
     pub url: String,
     /// Time of the backend's last response, in milliseconds (CLOCK_BOOTTIME).
     pub heard_ms: Option<u64>,
-    /// Why the last exchange failed. None if it succeeded.
+    /// Why the last request to the backend failed. None if it succeeded.
     pub error: Option<String>,
 }

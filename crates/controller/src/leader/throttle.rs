@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use brigade_kitchen::Millis;
 use brigade_protocol::{Leaf, Topic};
 
-/// Burst window, in microseconds. An idle topic may use its allowance for the whole window at once.
+/// Burst window, in microseconds. A topic that has been idle may send a whole window's worth of messages at once.
 const BURST_US: u64 = 5_000_000;
 
 /// Interval at which idle topics are removed, so that bogus device IDs can't accumulate.
@@ -26,18 +26,18 @@ pub struct Throttle<M> {
 
 #[derive(Debug, Default)]
 struct Bucket {
-    /// Time when the bucket is full again, in microseconds.
+    /// Time when the bucket will be full again, in microseconds.
     full_at_us: u64,
     has_warned: bool,
 }
 
 impl<M> Throttle<M> {
-    /// `speed` is the speed-up factor of a demo, in which devices report more often.
+    /// Creates a throttle. `speed` is the demo's speed-up factor, which raises the limits because devices report more often.
     pub fn new(speed: u64) -> Self {
         Self { speed, buckets: BTreeMap::new(), waiting: BTreeMap::new(), pruned_at: 0 }
     }
 
-    /// Returns true if a message may be processed now. Otherwise, the caller passes it to `defer`.
+    /// Returns true if a message may be processed now. If not, the caller should pass the message to `defer`.
     pub fn admit(&mut self, topic: &Topic, now: Millis) -> bool {
         if now >= self.pruned_at + PRUNE_MS {
             self.buckets.retain(|_, bucket| bucket.full_at_us > now * 1_000);
@@ -46,7 +46,7 @@ impl<M> Throttle<M> {
         !self.waiting.contains_key(topic) && self.charge_bucket(topic, now)
     }
 
-    /// Stores a message until the rate limit allows it. Returns true if it replaces an earlier one.
+    /// Stores a message until the rate limit allows it to be processed. Returns true if it replaces an earlier deferred message.
     pub fn defer(&mut self, topic: Topic, message: M) -> bool {
         let has_warned = std::mem::replace(&mut self.buckets.entry(topic.clone()).or_default().has_warned, true);
         if !has_warned && let Topic::Device(device, leaf) = &topic {
@@ -80,10 +80,11 @@ impl<M> Throttle<M> {
     }
 
     fn messages_per_s(&self, leaf: Leaf) -> u64 {
-        // At normal speed, a device's work generates less than one message per second.
+        // At normal speed, a working device sends less than one message per second. The limit therefore only needs to rise by one message
+        // per second each time `speed` increases by one.
         let for_speed = self.speed.saturating_sub(1);
         match leaf {
-            // The protocol allows 50 regular heartbeats per second, and instructions cause more.
+            // The protocol allows 50 periodic heartbeats per second, and instructions trigger additional ones.
             Leaf::Hb => for_speed.saturating_add(100),
             Leaf::State | Leaf::Obs => for_speed.saturating_add(20),
             Leaf::Conn | Leaf::Facts | Leaf::Lease | Leaf::Cmd | Leaf::AllCmd | Leaf::Leader => 5,

@@ -1,4 +1,5 @@
-//! Sends the kitchen's webhooks while this replica leads. The queue is replicated, so the next leader continues with it.
+//! Sends the kitchen's webhooks while this replica is the leader. The queue is replicated, so the next leader picks up where this one left
+//! off.
 
 use std::sync::Arc;
 
@@ -23,7 +24,8 @@ impl ReplicatedQueue {
         self.0.is_leading() && self.0.sideline().is_none()
     }
 
-    /// Locks the kitchen separately for each webhook, because entries can't be applied while the lock is held.
+    /// Returns the deliveries that are due for one webhook. No log entries can be applied while the kitchen is locked, so the lock is taken
+    /// separately for each webhook and held only briefly.
     fn list_jobs(&self, webhook: &Webhook) -> Vec<Job> {
         let now = self.0.now();
         self.0.with_kitchen(|kitchen| {
@@ -41,7 +43,7 @@ impl Queue for ReplicatedQueue {
         Ok(webhooks.iter().filter(|_| self.may_send()).flat_map(|webhook| self.list_jobs(webhook)).collect())
     }
 
-    /// The read barrier keeps an isolated former leader from repeating old messages.
+    /// Checks that the job should still be sent. The read barrier prevents a partitioned former leader from resending old messages.
     async fn claim_job(&self, Job { webhook, delivery }: &Job) -> Result<bool> {
         self.0.read_barrier().await?;
         let is_current = self.0.with_kitchen(|kitchen| {

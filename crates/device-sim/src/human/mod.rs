@@ -1,6 +1,7 @@
-//! A device of kind `human`: a person with a tablet. It runs the same MQTT session as other devices, and serves the tablet's page.
+//! A device of kind `human`: a person with a tablet. This module runs the same MQTT session that other devices use, and serves the tablet's
+//! page.
 //!
-//! The session applies the protocol's rules, as for robots, with two differences. A task starts only when the person starts it
+//! The session follows the same protocol rules as a robot's, with two differences. A task starts only when the person starts it
 //! (`Status::begins`), and the person is considered present only while the page is polling (`desk`). See docs/operate/pages.md for setup.
 
 mod desk;
@@ -67,7 +68,7 @@ pub async fn run(
     let session = tokio::spawn(Runtime::new(person, options.device).run(stop.clone()));
     let limits = Limits { connections_max: CONNECTIONS_MAX, ..Limits::default() };
     let served = serve_with(listener, page::router(tablet), limits, acceptor, stop.clone()).await;
-    // Without the page, the person could not report the end of a task, so the device must go offline too.
+    // If the page server stops, the person can no longer report finished tasks, so the device must go offline too.
     stop.cancel();
     session.await.map_err(io::Error::other)?;
     served

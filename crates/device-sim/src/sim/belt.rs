@@ -1,6 +1,7 @@
-//! The physics of a conveyor belt, for `World`. Distances are in milliseconds of travel.
+//! Simulates the physics of a conveyor belt. Used by `World`. Distances are expressed as travel times, in milliseconds.
 //!
-//! A running belt keeps moving during holds and disconnects. A pizza burns if it is left in the chamber on a stopped belt.
+//! A running belt keeps moving while the oven is on hold or disconnected. If the belt stops, a pizza that is left in the baking chamber
+//! burns.
 
 use std::collections::BTreeMap;
 
@@ -16,9 +17,9 @@ pub(super) struct Belt {
 
 #[derive(Debug, Default)]
 struct Rider {
-    /// Distance from the entry.
+    /// Distance from the start of the belt.
     position: Millis,
-    /// Time spent standing in the chamber.
+    /// Time that the pizza has spent in the baking chamber while the belt was stopped.
     stood_ms: Millis,
 }
 
@@ -28,7 +29,7 @@ impl Belt {
         Self { conveyor, is_running: false, moved_at: 0, riders: BTreeMap::new() }
     }
 
-    /// Puts a pizza on the entry. Returns false if the previous one is in the way.
+    /// Places a pizza at the start of the belt. Returns false if the previous pizza is still in the way.
     pub fn enter(&mut self, lane: Lane) -> bool {
         let has_room = self.riders.values().all(|rider| rider.position >= self.conveyor.spacing_ms);
         if has_room {
@@ -41,7 +42,7 @@ impl Belt {
         self.riders.remove(&lane);
     }
 
-    /// Returns the lane of the pizza that is within reach at the exit.
+    /// Returns the lane of the pizza that a robot can pick up at the end of the belt, if any.
     pub fn find_at_exit(&self) -> Option<Lane> {
         self.riders.keys().copied().find(|lane| self.distance_to_exit(*lane) == Some(0))
     }
@@ -67,7 +68,7 @@ impl Belt {
         fallen
     }
 
-    /// Returns the lanes whose pizzas have stood in the chamber for more than a third of their baking time.
+    /// Returns the lanes whose pizzas have been stationary in the chamber for more than a third of their baking time.
     pub fn find_burnt(&self) -> impl Iterator<Item = Lane> {
         self.riders.iter().filter(|(_, rider)| rider.stood_ms > self.conveyor.travel_ms / 3).map(|(lane, _)| *lane)
     }

@@ -2,7 +2,7 @@
 
 use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, Lane, Millis, ORPHAN_MS};
 
-/// Returns the facts for a kind of device. Typical durations are scaled to `speed_pct`, a percentage of real time.
+/// Returns the facts for a kind of device. `speed_pct` is the simulation speed: 100 is real time, and 200 halves the typical durations.
 pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Millis) -> Facts {
     use CancelClass::{Always, Never, UntilStart};
     let action = |name: Action, cancel, real_ms: Millis| {

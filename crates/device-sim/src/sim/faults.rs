@@ -30,11 +30,11 @@ pub struct Faults {
     pub double_report: bool,
     /// Number of upcoming state messages to drop.
     pub lost_reports: u32,
-    /// Camera: false FAIL rate, in percent.
+    /// Camera: percentage of inspections that wrongly return FAIL.
     pub wrong_verdict_pct: u8,
     /// Camera: percentage of inspections that return UNSURE.
     pub unsure_pct: u8,
-    /// Oven: `on_overdue` does not switch the heat off.
+    /// Oven: the heat stays on even when `on_overdue` should switch it off.
     pub heat_stays_on: bool,
 }
 

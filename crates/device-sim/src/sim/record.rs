@@ -1,4 +1,4 @@
-//! The record of physical events, for checks that must not rely on a controller. Each event is one JSON line and is written immediately.
+//! Logs physical events for checks that must not rely on a controller. Each event is written immediately, as one line of JSON.
 
 use std::io;
 use std::path::Path;
@@ -10,11 +10,11 @@ use brigade_history::{DeviceFact, Fact, Writer};
 use brigade_net::clock;
 use brigade_protocol::Millis;
 
-/// Destination of recorded facts: a file, or memory for tests.
+/// Destination for recorded physical events ("facts"): either a file or, in tests, an in-memory buffer.
 #[derive(Debug)]
 pub struct Record {
     file: Option<Writer>,
-    /// Recorded facts, if there is no file.
+    /// In-memory buffer of facts, used if there is no file.
     kept: Mutex<Vec<DeviceFact>>,
     /// Timestamp for new facts, in simulations that don't use the real clock.
     set_time: Option<AtomicU64>,
@@ -26,12 +26,12 @@ impl Record {
         Ok(Self { file: Some(Writer::append_to(path)?), ..Self::in_memory() })
     }
 
-    /// Creates a record in memory.
+    /// Creates an in-memory record.
     pub fn in_memory() -> Self {
         Self { file: None, kept: Mutex::default(), set_time: None }
     }
 
-    /// Creates a record in memory with timestamps from `set_time`, for simulations.
+    /// Creates an in-memory record for simulations. Its timestamps come from `set_time`.
     pub fn in_virtual_time() -> Self {
         Self { set_time: Some(AtomicU64::new(0)), ..Self::in_memory() }
     }
@@ -43,7 +43,7 @@ impl Record {
         }
     }
 
-    /// Records a fact with the current time.
+    /// Records a fact, timestamped with the current time.
     pub fn write(&self, fact: DeviceFact) {
         let set = self.set_time.as_ref().map(|time| time.load(Ordering::Relaxed));
         let fact = DeviceFact { t_ms: set.unwrap_or_else(clock::boottime_ms), ..fact };

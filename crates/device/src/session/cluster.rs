@@ -1,5 +1,5 @@
-//! Binds the device to the first cluster that addresses it by its current boot ID. Only a cluster with a higher incarnation can take
-//! over.
+//! Binds the device to a single cluster. The device obeys the first cluster that sends it a message with the current boot ID. After that,
+//! another cluster can take over only if that cluster has a higher incarnation.
 
 use super::memory::Memory;
 use super::{Output, Session};
@@ -18,7 +18,7 @@ impl Session {
     }
 
     fn may_switch_cluster(&self, message: &Message) -> bool {
-        // A broadcast does not bind the device, because brokers retain announcements from clusters that no longer exist.
+        // Don't bind to the sender of a broadcast. The broadcast may be a retained message from a cluster that no longer exists.
         let (Message::Cmd(Cmd { boot, epoch, .. }) | Message::Lease(Lease { boot, epoch, .. })) = message else {
             return false;
         };
@@ -27,7 +27,8 @@ impl Session {
     }
 
     fn switch_cluster(&mut self, cluster: Option<ClusterId>) {
-        // The next cluster may use the same IDs and indexes again. Holds stay in force.
+        // The new cluster may reuse the previous cluster's IDs and log indexes, so forget the ones seen so far. If the device is on hold,
+        // it stays on hold.
         if self.cluster.is_some() {
             self.memory = Memory::default();
             self.holding.forget_indexes();
@@ -35,7 +36,8 @@ impl Session {
         (self.cluster, self.is_changed) = (cluster, true);
     }
 
-    /// Answers only requests for the facts and the state, so that the other cluster learns why it is ignored.
+    /// Handles a message from another cluster. Only requests for facts or state are answered, so that the sender can find out why it is
+    /// being ignored.
     fn answer_other_cluster(&mut self, now: Millis, message: &Message) -> Vec<Output> {
         match message {
             Message::Cmd(Cmd { op: Op::FactsGet, .. }) => self.send(self.facts.clone()),

@@ -22,7 +22,7 @@ impl Holding {
         (self.instruction_idx, self.zone_idx) = (0, 0);
     }
 
-    /// Applies a hold or resume for this device. Returns None if a newer one has already been applied.
+    /// Applies a hold or resume instruction addressed to this device. Returns None if a newer instruction has already been applied.
     pub(super) fn apply_instruction(&mut self, is_held: bool, idx: u64) -> Option<Option<bool>> {
         if idx <= self.instruction_idx {
             return None;
@@ -31,7 +31,7 @@ impl Holding {
         Some(self.change(|holding| holding.by_instruction = is_held))
     }
 
-    /// Applies a hold or resume for the zone, unless a newer one has already been applied.
+    /// Applies a hold or resume instruction addressed to the zone, unless a newer one has already been applied.
     pub(super) fn apply_zone_instruction(&mut self, op: ZoneOp, idx: u64, now: Millis) -> Option<bool> {
         if idx <= self.zone_idx {
             return None;
@@ -41,14 +41,14 @@ impl Holding {
         let is_held = op == ZoneOp::Hold;
         self.change(|holding| {
             holding.by_zone = is_held;
-            // The last lease may still contain the zone's old hold. Clear it, so that a resume takes effect immediately instead of
-            // waiting for the next lease.
+            // The last lease may have had its `held` flag set because the zone was on hold. Clear the flag when the zone resumes, so that
+            // the device does not have to wait for the next lease.
             holding.by_lease &= is_held;
         })
     }
 
-    /// Applies a lease's `held` flag. A false flag also clears an `all/cmd` hold, in case the resume was lost, provided the lease's
-    /// heartbeat was sent after that hold arrived.
+    /// Applies a lease's `held` flag. If the flag is not set, any hold from `all/cmd` is also cleared, in case the resume message was lost.
+    /// That hold is cleared only if it arrived before the device sent the heartbeat that this lease answers.
     pub(super) fn apply_lease_hold(&mut self, is_held: bool, sent_at: Millis) -> Option<bool> {
         self.change(|holding| {
             holding.by_lease = is_held;

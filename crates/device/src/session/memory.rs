@@ -1,6 +1,6 @@
-//! Remembers received instructions, acknowledged attempts, and the results of instructions (rules 2, 3 and 7).
+//! Remembers received instructions, acknowledged attempts, and the results of instructions (rules 2, 3 and 7 of the device protocol).
 //!
-//! Nothing needs to be stored on disk: each reboot changes the boot ID, and the device refuses everything that was sent to an earlier boot.
+//! Nothing needs to be stored on disk: each reboot changes the boot ID, and the device refuses any message addressed to an earlier boot ID.
 
 use std::collections::VecDeque;
 

@@ -5,7 +5,7 @@ use brigade_protocol::{Attempt, CommandResult, Epoch, InstructionId, Lane, Messa
 /// An action that the caller must carry out. The order of the outputs matters.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
-    /// Publish this message on the device's topic, with the QoS and retain flag of its leaf.
+    /// Publish this message on the device's topic. Use the QoS and retain flag that are defined for the message's `Leaf`.
     Publish(Message),
     /// Start this task immediately, because its start lease may be about to expire.
     Start(TaskStart),
@@ -15,9 +15,9 @@ pub enum Output {
     Hold(bool),
     /// Oven: the pizza in this slot is overdue; call `Device::on_overdue`.
     Overdue(Lane),
-    /// Oven: switch off the heat of this slot. Its bake has ended.
+    /// Oven: switch off the heat in this slot, because the bake has ended.
     HeatOff(Lane),
-    /// A person has emptied this lane. Call `Session::observe` afterwards, which publishes the result.
+    /// A person has emptied this lane. After handling this output, call `Session::observe`, which publishes the lane's new state.
     LaneCleared(Lane),
     /// Run a self-test.
     Selftest,
@@ -55,7 +55,8 @@ pub enum Notice {
         /// The new highest epoch.
         epoch: Epoch,
     },
-    /// A start lease arrived. Reported only if it lists at least one instruction or omits a waiting one.
+    /// A start lease arrived. This notice is emitted in only two cases: the lease lists at least one instruction, or it omits a task that
+    /// is waiting to start.
     Leased {
         /// Epoch of the tenure in which the lease was granted.
         epoch: Epoch,
@@ -64,6 +65,6 @@ pub enum Notice {
         /// Instructions that the device is allowed to start.
         open: Vec<InstructionId>,
     },
-    /// A task expired because no lease allowed it to start in time.
+    /// A task expired because no lease for it arrived in time.
     Expired { attempt: Attempt },
 }

@@ -14,7 +14,8 @@ pub(super) struct Overdue {
 }
 
 impl Overdue {
-    /// After a reboot, the oven knows nothing about the pizzas in its slots, so occupied slots are overdue immediately.
+    /// Creates the tracker at power-up. After a reboot, the oven knows nothing about the pizzas in its slots, so occupied slots are overdue
+    /// immediately.
     pub(super) fn at_power_up(is_oven: bool, now: Millis, holds: &[Hold]) -> Self {
         let occupied = holds.iter().filter(|_| is_oven).map(|hold| (hold.lane, (now, None)));
         Self { due: occupied.collect(), overdue: BTreeMap::new() }
@@ -34,7 +35,7 @@ impl Overdue {
         self.overdue.retain(|lane, _| is_occupied(lane));
     }
 
-    /// Returns the slots whose window has ended, and marks them as overdue.
+    /// Returns the slots whose unloading window has ended, and marks them as overdue.
     pub(super) fn due(&mut self, now: Millis) -> Vec<Lane> {
         let lanes: Vec<Lane> = self.due.iter().filter(|(_, (at, _))| now >= *at).map(|(lane, _)| *lane).collect();
         for lane in &lanes {

@@ -9,19 +9,19 @@ pub(super) struct Task {
     /// Instructions that requested this task. The task may start if a lease lists any of them.
     pub(super) ids: Vec<InstructionId>,
     pub(super) attempt: Attempt,
-    /// None if the attempt was cancelled before its task arrived.
+    /// The task's parameters. None if the attempt was cancelled before its start instruction arrived.
     pub(super) order: Option<TaskStart>,
     pub(super) state: TaskState,
     pub(super) pct: Option<u8>,
     pub(super) code: String,
     pub(super) detail: String,
-    /// Temperature measured at the end, in tenths of a degree Celsius.
+    /// Temperature measured when the task ended, in tenths of a degree Celsius.
     pub(super) temp_dc: Option<i32>,
     pub(super) accepted_at: Millis,
     pub(super) expires_at: Millis,
     /// False while the task is waiting for its slot to be loaded.
     pub(super) is_loaded: bool,
-    /// Deadline for starting under the latest lease. None if that lease did not list this task.
+    /// Deadline for starting this task under the latest lease. None if that lease did not list the task.
     pub(super) named_until: Option<Millis>,
     pub(super) began_at: Option<Millis>,
     pub(super) ended_at: Option<Millis>,
@@ -81,8 +81,8 @@ impl Task {
         self.began_at.filter(|_| is_watched).map(|began| began.saturating_add(self.max_ms))
     }
 
-    /// Returns true if `hold` satisfies this waiting task's LOADED condition. The pizza in the slot must either match the task or be
-    /// unidentified.
+    /// Returns true if this task is waiting for a LOADED event, and the `hold` argument shows a pizza in the task's slot. If `hold`
+    /// includes a pizza ID, that ID must match the task's pizza.
     pub(super) fn waits_for_loading(&self, hold: &Hold) -> bool {
         let Some(order) = self.order.as_ref().filter(|_| self.state == TaskState::Waiting) else { return false };
         let is_its_pizza = hold.pizza.as_ref().is_none_or(|pizza| *pizza == order.pizza);
@@ -108,8 +108,8 @@ impl Task {
     }
 }
 
-/// Returns true if the lane's contents are compatible with the action. Prep and unload need an empty lane; load, bake, finish and shelve
-/// need the task's pizza.
+/// Returns true if the lane's contents are compatible with the action. The `prep` and `unload` actions need an empty lane. For `load`,
+/// `bake`, `finish` and `shelve`, the lane must hold the task's pizza.
 pub(super) fn fits(facts: &Facts, order: &TaskStart, holds: &[Hold]) -> bool {
     let held = holds.iter().find(|hold| hold.lane == order.lane);
     let is_this_pizza = held.is_some_and(|hold| hold.pizza.as_ref() == Some(&order.pizza));

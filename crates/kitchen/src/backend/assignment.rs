@@ -10,10 +10,10 @@ use crate::ids::{Millis, OrderId};
 pub struct Assignment {
     /// Assignment number. It increases each time the backend assigns the order to any kitchen.
     pub number: u64,
-    /// Sequence number of the outcome that announced the order's start to the backend.
+    /// Sequence number of the outcome in which the kitchen told the backend that it was about to start the order.
     pub announced: Option<u64>,
-    /// True if the backend has acknowledged the announcement. The order can then be started here, and the backend does not assign
-    /// it to another kitchen.
+    /// True if the backend has acknowledged that the order is about to start. The kitchen may then start the order, and the backend will
+    /// not reassign it to another kitchen.
     pub cleared: bool,
 }
 
@@ -24,15 +24,15 @@ impl Assignment {
     }
 }
 
-/// The backend's response in one exchange, excluding newly assigned orders. Each new order gets its own log entry, whose index
-/// becomes the order number. Any part of the response may be delayed or duplicated.
+/// The backend's response to one request from the kitchen, excluding newly assigned orders. Each new order gets its own log entry, whose
+/// index becomes the order number. Any part of the response may be delayed or duplicated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackendAnswer {
     /// End of the assignment lease, in kitchen time. Backend orders can be started until then.
     pub lease_until: Millis,
     /// Highest outcome number that the backend has acknowledged.
     pub acknowledged: u64,
-    /// The backend has stored the kitchen's logs up to this log index.
+    /// The backend has stored the kitchen's log lines up to this log index.
     pub logged: Option<u64>,
     /// Revoked orders, with their assignment numbers.
     pub revoked: Vec<(OrderId, u64)>,
@@ -66,10 +66,10 @@ pub struct AssignedOrder {
     pub priority: i8,
     /// Promised completion time, in milliseconds from now.
     pub promise_ms: Millis,
-    /// Display number, guest name and reference. Since rules version 6.
+    /// The order's display number, guest name and reference. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ticket: crate::Ticket,
-    /// Requested time if the order is for later, in milliseconds since 1970. Since rules version 6.
+    /// Requested ready time of a scheduled order, in milliseconds since 1970. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
 }
@@ -82,7 +82,7 @@ pub struct BackendStanding {
     pub known: bool,
     /// End of the assignment lease, in kitchen time. Backend orders can be started until then.
     pub lease_until: Millis,
-    /// The backend has stored the kitchen's logs up to this log index.
+    /// The backend has stored the kitchen's log lines up to this log index.
     pub logged: u64,
     /// Backend configuration version currently in effect.
     pub configuration: ConfigurationVersion,

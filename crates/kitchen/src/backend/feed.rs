@@ -7,8 +7,8 @@ use crate::ids::{DeviceId, Millis, OrderId};
 use crate::order::OrderStatus;
 use crate::table::{Table, owns_rows};
 
-/// Soft limit on pending outcomes. Once it is reached, only order updates are queued. These stay bounded even if the backend is
-/// unreachable for weeks, because it can't assign new orders during that time.
+/// Soft limit on the number of unacknowledged outcomes. Once the limit is reached, only notifications about orders are queued. The queue
+/// stays bounded even if the backend is down for weeks, because the kitchen receives no new backend orders during that time.
 pub const WAITING_MAX: usize = 10_000;
 
 /// An entry in the backend feed.
@@ -42,11 +42,11 @@ pub enum News {
         assignment: u64,
         status: OrderStatus,
         items: Vec<crate::Item>,
-        /// Number of the backend's last request that the kitchen has answered.
+        /// Sequence number of the last backend request that the kitchen has answered.
         answered: u64,
         refusal: Option<String>,
     },
-    /// A backend order is about to be started. The kitchen waits until the backend has acknowledged this.
+    /// The kitchen is about to start a backend order. It will not start the order until the backend has acknowledged this notification.
     Starting { order: OrderId, assignment: u64 },
     /// The kitchen has a new status.
     Kitchen {
@@ -64,7 +64,7 @@ pub enum News {
 }
 
 impl News {
-    /// Returns true if this notification must never be dropped. The others are safe to drop, because the kitchen's next state
+    /// Returns true if this notification must never be dropped. Other notifications are safe to drop, because the kitchen's next state
     /// report carries the same information.
     fn must_be_kept(&self) -> bool {
         match self {

@@ -21,16 +21,17 @@ pub struct Facts {
     pub firmware: String,
     /// Version of the device protocol.
     pub protocol: u32,
-    /// Zone of the kitchen in which the device is located. Empty if none.
+    /// Kitchen zone in which the device is located. Empty if none.
     pub zone: String,
     /// Lane numbers of the device's grippers, oven slots or camera views.
     pub lanes: Vec<Lane>,
     pub actions: Vec<ActionFact>,
-    /// Steps that a camera can inspect. Empty means all steps.
+    /// The steps that a camera can inspect. An empty list means all steps.
     pub stages: Vec<String>,
     /// Heartbeat interval.
     pub heartbeat_ms: Millis,
-    /// Grace period for starting tasks with an `after` condition once the device's last lease has expired.
+    /// Grace period that begins when the device's last lease expires. A task that is waiting for its `after` condition may still start
+    /// during this period.
     #[serde(default)]
     pub orphan_ms: Millis,
     /// Belt of a conveyor oven. Since rules version 5.
@@ -38,14 +39,14 @@ pub struct Facts {
     pub conveyor: Option<Conveyor>,
 }
 
-/// Limit for `orphan_ms`, set by the device protocol.
+/// Upper limit for `orphan_ms`, as defined by the device protocol.
 const ORPHAN_MS_MAX: Millis = 600_000;
 
 /// An action that a device can perform, and how long it takes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ActionFact {
     pub action: Action,
-    /// Usual duration, for tasks whose instruction does not specify one.
+    /// Typical duration of the action. Used if a task's instruction does not specify a duration.
     pub typ_ms: Millis,
     /// Watchdog timeout for the action.
     pub max_ms: Millis,
@@ -96,7 +97,7 @@ impl Facts {
     }
 }
 
-/// Returns the actions that devices of a kind can perform.
+/// Returns the actions that this kind of device can perform.
 pub fn actions_of(kind: DeviceKind) -> &'static [Action] {
     match kind {
         DeviceKind::BeforeOven => &[Action::Prep, Action::Load, Action::Discard],
@@ -156,7 +157,8 @@ pub struct Quarantine {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
     pub at: Millis,
-    /// Order number and position of the item that failed. Shows whether the recipe or the robot is at fault.
+    /// The item that failed: its order number, and its position in the order. Used to determine whether the recipe or the robot is at
+    /// fault.
     pub item: Option<(u64, u16)>,
 }
 
@@ -165,9 +167,9 @@ pub struct Failure {
 pub struct LaneState {
     /// Content, as reported by the device.
     pub content: Option<Content>,
-    /// Open attempts that are using the lane.
+    /// The open attempts that are using the lane.
     pub busy: BTreeSet<AttemptId>,
-    /// ID of the incident blocking the lane until it is cleared by hand.
+    /// ID of the incident that is blocking the lane. The lane stays blocked until it is cleared by hand.
     pub blocked: Option<u64>,
     /// Progress of this lane's pizza, if the device is a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -195,7 +197,7 @@ pub struct Device {
     pub rev: u64,
     /// Earlier boot IDs, oldest first.
     pub former_boots: Vec<u64>,
-    /// Arrival times of recent messages with a stale boot ID. Used to detect duplicate device IDs.
+    /// Times at which recent messages with a stale boot ID arrived. They are used to detect that two devices share a device ID.
     pub flips: Vec<Millis>,
     pub mode: Mode,
     pub condition: Condition,
@@ -209,27 +211,27 @@ pub struct Device {
     /// Failures within `failure_window_ms`.
     pub failures: Vec<Failure>,
     pub failures_total: u64,
-    /// Number of quarantines so far. Each one lasts longer than the one before.
+    /// Number of times the device has been quarantined. Each quarantine lasts longer than the previous one.
     pub quarantines: u32,
     pub quarantine: Option<Quarantine>,
     pub recovery: Recovery,
     /// Number of steps that succeeded.
     pub successes_total: u64,
-    /// End of the backoff period after the device refused a task or let one expire.
+    /// Time at which the backoff period ends. Set when the device refuses a task or lets one expire.
     pub rest_until: Option<Millis>,
     /// Number of refusals since the last success.
     #[serde(default)]
     pub refusals: u32,
-    /// True if the device has rebooted and its machine may still be executing earlier instructions. Since rules version 3.
+    /// True if the device has rebooted but its hardware may still be executing instructions from before the reboot. Since rules version 3.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub starts_up: bool,
-    /// Reason why the device counts as lost despite its heartbeats. Since rules version 5.
+    /// Reason why the device is considered lost even though it sends heartbeats. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uncontrolled: Option<crate::Uncontrolled>,
     /// Earliest kitchen time at which the next pizza may be loaded onto a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub entry_free_at: Millis,
-    /// Reported levels of the hoppers. Since rules version 6.
+    /// Hopper levels reported by the device. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub hoppers: crate::dish::Amounts,
 }

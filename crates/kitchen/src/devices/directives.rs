@@ -52,7 +52,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Adds or ends holds as the directive requires. Returns true if they have changed.
+    /// Adds or releases holds according to the directive. Returns true if the holds changed.
     fn update_owners(
         &mut self,
         target: &HoldTarget,
@@ -61,17 +61,19 @@ impl Kitchen {
     ) -> Result<bool, Refusal> {
         match directive {
             Directive::Hold | Directive::Maintain => self.add_hold(target, caller),
-            // Retiring a device ends its holds, so that it has none if it is adopted again.
+            // Retiring a device releases its holds, so that they don't carry over if it is adopted again.
             Directive::Resume | Directive::Retire => Ok(self.end_holds(target, caller)? == Reply::Done),
             Directive::Adopt | Directive::Drain | Directive::Release | Directive::HeatOff => Ok(false),
         }
     }
 
-    /// Keeps a device on hold if it declares a new zone while a person has its current zone on hold.
+    /// Handles a device that moves to another zone. If a person has put the old zone on hold, the hold is copied to the device, so that the
+    /// device stays paused.
     pub(super) fn keep_zone_hold(&mut self, id: &DeviceId, new_zone: &str) {
         let Some(device) = self.devices.get(id).filter(|device| device.facts.zone != new_zone) else { return };
         let zone = HoldTarget::Zone(device.facts.zone.clone());
-        // A hold on the whole kitchen also covers the new zone.
+        // An empty zone name stands for the whole kitchen. A hold on the whole kitchen also covers the new zone, so it does not need to be
+        // copied.
         if device.facts.zone.is_empty() || self.holds_on(&zone).is_empty() {
             return;
         }
@@ -89,7 +91,7 @@ impl Kitchen {
 fn mark(device: &mut Device, directive: Directive) {
     match directive {
         Directive::Adopt if device.standing == Standing::Retired => {
-            // Retired devices are not monitored. This one must report again, and then pass a self-test.
+            // The device was not monitored while it was retired, so it must send a new report and then pass a self-test.
             (device.life, device.recovery) = (Life::Lost, Recovery::Clearing);
             (device.standing, device.held) = (Standing::Adopted, false);
         }
@@ -119,7 +121,7 @@ fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Refu
             "only a pending device can be adopted; use resume"
         }
         Directive::Retire | Directive::Maintain if !idle && !gone => "it is busy: drain it first",
-        // Draining would allow a device that is in maintenance to move again.
+        // Draining would take the device out of maintenance mode, which would allow it to move again.
         Directive::Drain if device.standing == Standing::Maintenance && rules >= Rules::OWNED_HOLDS => {
             "draining would end its maintenance: resume it first"
         }

@@ -6,12 +6,12 @@ use crate::feed::News;
 use crate::ids::DeviceId;
 use crate::{Escalation, Kitchen};
 
-/// Number of consecutive refusals that count as one failure.
+/// Number of consecutive refusals that are recorded as one failure.
 const REFUSALS_MAX: u32 = 5;
 
 impl Kitchen {
-    /// Applies exponential backoff, capped at 16 seconds, after a device refuses a task or lets one expire. Every `REFUSALS_MAX`
-    /// consecutive refusals count as one failure.
+    /// Applies exponential backoff, capped at 16 seconds, after a device refuses a task or lets one expire. One failure is recorded for
+    /// every `REFUSALS_MAX` consecutive refusals.
     pub(crate) fn device_refused(&mut self, id: &DeviceId, code: &str) {
         let now = self.meta.now;
         let Some(device) = self.devices.get_mut(id) else { return };
@@ -22,7 +22,8 @@ impl Kitchen {
         }
     }
 
-    /// Records a success, which ends the device's trial and resets its refusal count.
+    /// Records a success, and resets the device's refusal count. If the device is in the trial period that follows a failure, the success
+    /// also ends that period.
     pub(crate) fn device_succeeded(&mut self, id: &DeviceId) {
         let Some(device) = self.devices.get_mut(id) else { return };
         device.successes_total += 1;
@@ -68,20 +69,21 @@ impl Kitchen {
         self.event(Event::Escalated { device: id.clone(), failures });
     }
 
-    /// Puts a device into quarantine. Each quarantine lasts longer than the one before. Afterwards, the device must pass a
-    /// self-test and one trial task.
+    /// Quarantines a device. Each quarantine lasts longer than the previous one. When the quarantine ends, the device must pass a self-test
+    /// and complete one trial task.
     pub(crate) fn quarantine(&mut self, id: &DeviceId, why: &str) {
         let (now, first_ms) = (self.meta.now, self.settings().quarantine_ms);
         let Some(device) = self.devices.get_mut(id) else { return };
         let doublings = device.quarantines.min(5);
         device.quarantines += 1;
-        // Keep an existing quarantine, which may require a manual release.
+        // Don't overwrite an existing quarantine, because it may require a manual release.
         device.quarantine.get_or_insert(Quarantine { until: Some(now + (first_ms << doublings)) });
         device.recovery = Recovery::Clearing;
         self.device_changed(id, why);
     }
 
-    /// Clears the failures recorded against a device for one item. If an item fails on every device, the robots are not at fault.
+    /// Updates a device's record by removing all failures that involve the given item. This is called when the item keeps failing, which
+    /// suggests that the robots are not at fault.
     pub(crate) fn forget_item_failures(&mut self, id: &DeviceId, item: (u64, u16)) {
         let most = self.settings().failures_max;
         let Some(device) = self.devices.get_mut(id) else { return };
@@ -103,7 +105,8 @@ impl Kitchen {
         let most = self.settings().failures_max;
         let Some(device) = self.devices.get_mut(id) else { return };
         device.quarantine = None;
-        // Reset the failure count if it reached the escalation threshold. Otherwise, let the failures age out of the window.
+        // Reset the failure count if it reached the escalation threshold. Otherwise, keep the failures until they are older than the
+        // failure window.
         if device.failures.len() as u32 >= most {
             device.failures.clear();
         }

@@ -18,7 +18,7 @@ use crate::table::{Table, owns_rows};
 
 use device::{Device, LaneState, Recovery};
 
-/// The devices that have announced themselves. Code outside this module can change only their lanes.
+/// The devices that have announced themselves. The only part of a device that code outside this module can change is its lanes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Devices {
     rows: Table<DeviceId, Device>,

@@ -7,7 +7,7 @@ use crate::ids::{OptionId, is_id};
 use crate::item::{Choice, QUANTITY_MAX};
 use crate::{Action, Item, Kitchen, Pizza, PizzaId, PizzaState, Recipe, RecipeId, Refusal, Rules};
 
-/// Maximum length of each list in a recipe. The whole menu is part of each report to the backend.
+/// Maximum length of each list in a recipe. The limit is needed because every report to the backend includes the whole menu.
 const ENTRIES_MAX: usize = 48;
 
 /// The part of a task's parameters that describes the pizza.
@@ -52,7 +52,7 @@ impl Recipe {
         self.sizes.values().map(|size| &size.title).chain(self.options.values().map(|option| &option.title))
     }
 
-    /// Returns the ingredients of the plain pizza, and of one portion of each option.
+    /// Returns the ingredient amounts for one portion of each option, followed by the amounts for the plain pizza.
     pub(super) fn list_portions(&self) -> impl Iterator<Item = &Amounts> {
         self.options.values().map(|option| &option.uses).chain([&self.uses])
     }
@@ -66,7 +66,7 @@ impl Recipe {
         item.options.iter().filter(|c| c.is_added()).filter_map(|c| Some((c, self.options.get(&c.id)?)))
     }
 
-    /// Returns an item's ingredients, rounded up. A topping that is left out is not subtracted.
+    /// Returns the ingredient amounts for an item, rounded up. Omitted toppings are not subtracted.
     pub(super) fn sum_ingredients(&self, item: &Item) -> Amounts {
         let pct = item.size.as_ref().and_then(|id| self.sizes.get(id)).map_or(100, |size| u64::from(size.uses_pct));
         let added = self.list_added(item).map(|(choice, option)| (&option.uses, choice.count_quarters()));
@@ -79,7 +79,7 @@ impl Recipe {
         sum
     }
 
-    /// Leaving out a topping never removes an allergen, because traces may remain.
+    /// Returns an item's allergens. Omitting a topping never removes an allergen, because traces may remain.
     pub(super) fn list_allergens(&self, item: &Item) -> Allergens {
         self.list_added(item).flat_map(|(_, option)| &option.allergens).chain(&self.allergens).cloned().collect()
     }
@@ -91,7 +91,8 @@ impl Kitchen {
         self.recipes.get(&pizza.recipe).map(|r| (r.sum_ingredients(&item), r.list_allergens(&item))).unwrap_or_default()
     }
 
-    /// Refuses a recipe update that removes an option used by an open order, because the option's allergens would then be unknown.
+    /// Refuses a recipe update that would remove an option used by an open order. Without the option, the kitchen could no longer determine
+    /// that order's allergens.
     pub(crate) fn check_ordered_options(&self, recipe: &Recipe) -> Result<(), Refusal> {
         let mut pizzas = self.pizzas.values().filter(|pizza| pizza.recipe == recipe.id);
         match pizzas.find_map(|pizza| Some((&pizza.order, recipe.find_unknown_option(pizza.custom.as_ref()?)?))) {
@@ -104,7 +105,8 @@ impl Kitchen {
         }
     }
 
-    /// Applies a changed recipe to its open pizzas. A started pizza gets the allergens of both versions.
+    /// Updates the open pizzas after their recipe has changed. If a pizza has already been started, its allergen list includes the
+    /// allergens of both the old and the new recipe.
     pub(crate) fn update_contents(&mut self, recipe: &RecipeId) {
         let pizzas = self.pizzas.values().filter(|pizza| pizza.recipe == *recipe);
         let changed =
@@ -120,7 +122,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns the details for a task. None if there are none, or if the action only moves the pizza.
+    /// Returns the pizza details to send with a task. Returns None if the pizza has no details, or if the action only moves the pizza.
     pub(crate) fn find_details(&self, id: PizzaId, action: Action) -> Option<Box<Details>> {
         let pizza = match action {
             Action::Prep | Action::Bake | Action::Finish | Action::Inspect => self.pizzas.get(&id)?,

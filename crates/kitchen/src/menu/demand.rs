@@ -1,4 +1,4 @@
-//! An index of the ingredients that queued pizzas need, so that accepting an order does not have to read the whole queue.
+//! An index of the ingredients needed by queued pizzas. With this index, the kitchen can accept an order without scanning the whole queue.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ impl Demand {
         }
     }
 
-    /// Returns the ingredients of the pizzas that are due by this kitchen time.
+    /// Returns the total ingredients needed for the pizzas that are due by this kitchen time.
     pub(super) fn sum_until(&self, time: Millis) -> Amounts {
         let mut sum = self.total.clone();
         self.list().rev().take_while(|(at, ..)| *at > time).for_each(|(.., uses)| subtract_amounts(&mut sum, uses));

@@ -1,4 +1,4 @@
-//! The invariants of the menu. `state::invariants` lists them.
+//! Checks the menu's invariants, which are listed in `state::invariants`.
 
 use super::demand::add_amounts;
 use crate::dish::Amounts;

@@ -1,5 +1,5 @@
-//! Manually set sold-out marks. Expiry is based on the wall-clock time in log entries, because kitchen time stops while all replicas
-//! are switched off.
+//! Sold-out marks that are set manually. Expiry is based on the wall-clock time in log entries, because kitchen time stops while all
+//! replicas are switched off.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +26,7 @@ impl Kitchen {
         self.marks.iter()
     }
 
-    /// Returns true if the mark is new or different.
+    /// Sets a sold-out mark. Returns true if the mark is new or has changed.
     pub(super) fn mark_sold_out(&mut self, article: &Article, mark: Mark) -> Result<bool, Refusal> {
         if mark.until_wall.is_some_and(|until| !(1..=MARK_MS_MAX).contains(&until.saturating_sub(self.meta.wall))) {
             let what = "until is in the past or more than a year ahead: correct it, or leave it out".to_owned();

@@ -4,15 +4,16 @@ use super::demand::amount_of;
 use crate::{DeviceId, Kitchen, Pizza, PizzaId, Place};
 
 impl Kitchen {
-    /// Returns false if every available robot lacks an ingredient for the pizza. Such a pizza must not hold up the queue.
+    /// Returns false if none of the available robots has all the ingredients for the pizza. In that case, the pizza must not block the
+    /// queue.
     pub(crate) fn has_ingredients(&self, id: PizzaId) -> bool {
         let Some(pizza) = self.pizzas.get(&id).filter(|pizza| !pizza.uses.is_empty()) else { return true };
         let mut robots = self.list_prep_devices().filter(|device| device.is_up()).peekable();
         robots.peek().is_none() || robots.any(|robot| self.can_supply(pizza, &robot.id))
     }
 
-    /// Returns true if enough of each ingredient remains after the running preparations: in the robot's hopper if it has one, and
-    /// otherwise in the kitchen.
+    /// Returns true if there will still be enough ingredients for this pizza once the pizzas now being prepared have used their share. Each
+    /// ingredient is checked against the robot's hopper. If the robot has no hopper for an ingredient, the kitchen's stock is used instead.
     pub(crate) fn can_supply(&self, pizza: &Pizza, robot: &DeviceId) -> bool {
         pizza.uses.iter().all(|(id, amount)| {
             let hopper = self.devices.get(robot).and_then(|device| device.hoppers.get(id).copied());
@@ -26,7 +27,7 @@ impl Kitchen {
         })
     }
 
-    /// Returns the index of the first robot that has the ingredients. Robots that have not failed on this pizza come first.
+    /// Returns the index of the first robot that has the ingredients. Prefers robots that have not already failed to prepare this pizza.
     pub(crate) fn choose_prep_robot(&self, pizza: &Pizza, robots: &[Place]) -> Option<usize> {
         let is_able = |robot: &Place| self.can_supply(pizza, &robot.device);
         let preferred = robots.iter().position(|robot| !pizza.failed_on.contains(&robot.device) && is_able(robot));

@@ -1,4 +1,4 @@
-//! Handles requests that arrive twice or in the wrong order: retries, reused IDs, and cancellations that overtake their orders.
+//! Handles duplicate and out-of-order requests: retries, reused IDs, and cancellations that arrive before their orders.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ pub(crate) struct EarlyCancellation {
 }
 
 impl Kitchen {
-    /// Fails unless `new` is a retry of the request that placed `known`.
+    /// Returns an error unless `new` is a retry of the request that placed the order `known`.
     pub(super) fn check_retry(&self, known: &Order, new: &NewOrder) -> Result<(), Refusal> {
         let (order, status) = (known.id.clone(), known.status.as_str().to_owned());
         if self.rules() < Rules::ORDER_CHANGES || known.assignment.is_some() {
@@ -29,8 +29,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns the time elapsed since kitchen time `at`. The matching wall-clock time `wall` is used only if there has since been an
-    /// outage of unknown length.
+    /// Returns the time elapsed since an event that occurred at kitchen time `at` and wall-clock time `wall`. Normally uses kitchen time,
+    /// but falls back to the wall clock if an outage of unknown length occurred after the event.
     pub(super) fn measure_age(&self, at: Millis, wall: u64) -> Millis {
         let by_wall = if self.precedes_outage(at) { self.meta.wall.saturating_sub(wall) } else { 0 };
         self.meta.now.saturating_sub(at).max(by_wall)
@@ -55,11 +55,13 @@ impl Kitchen {
         let (at, wall, reason) = (self.meta.now, self.meta.wall, reason.chars().take(200).collect());
         self.early_cancellations.insert((shop.clone(), id.clone()), EarlyCancellation { at, wall, reason });
         self.forget_early_cancellations(&shop);
-        // No order has changed. This also keeps a flood of such requests out of the audit log's section for orders.
+        // Reply `Unchanged`, because no order has changed. This reply also keeps early cancellations out of the audit log's `Orders`
+        // section, so that a flood of them can't push other records out of that section.
         Ok(Reply::Unchanged)
     }
 
-    /// Removes expired cancellations. If the shop has too many, also removes its oldest one.
+    /// Removes early cancellations that have expired. If `shop` has more than `EARLY_CANCELLATIONS_MAX` early cancellations, also removes
+    /// the oldest of them.
     fn forget_early_cancellations(&mut self, shop: &Option<String>) {
         let own = || self.early_cancellations.iter().filter(|((owner, _), _)| owner == shop);
         let surplus = own().min_by_key(|(_, early)| early.at).filter(|_| own().count() > EARLY_CANCELLATIONS_MAX);
@@ -69,7 +71,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns the reason if staff or the order's owner cancelled the order before it arrived.
+    /// Returns the cancellation reason if a cancellation arrived before the order did. The cancellation must have come from staff or from
+    /// the order's owner.
     pub(super) fn take_early_cancellation(&mut self, id: &OrderId, owner: Option<String>) -> Option<String> {
         let found = [owner, None].map(|shop| self.early_cancellations.remove(&(shop, id.clone())));
         found.into_iter().flatten().find(|early| !self.has_expired(early)).map(|early| early.reason)
@@ -81,7 +84,7 @@ impl Kitchen {
 }
 
 fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'static str> {
-    // A retry may arrive after the items have been changed.
+    // A retry may arrive after the order's items have been changed, so also accept the original items.
     let items =
         known.changes.placed.as_ref().filter(|placed| are_same_items(placed, &new.items)).unwrap_or(&known.items);
     let (note, ticket) = (&known.note, &known.ticket);

@@ -1,7 +1,8 @@
-//! Orders for later. Their pizzas stay out of the queue until the forecast says that it is time to start. Since rules version 6.
+//! Handles orders that are scheduled for later. Their pizzas stay out of the queue until the forecast shows that it is time to start. Since
+//! rules version 6.
 //!
-//! The requested time is converted to kitchen time when the order is accepted, so a later jump in the wall clock can't start the order.
-//! The exception is an outage of all nodes. Kitchen time stops then, so the elapsed time must come from the wall clock.
+//! The requested time is converted to kitchen time when the order is accepted, so a later jump in the wall clock can't start the order. The
+//! exception is an outage of all nodes. Kitchen time stops during such an outage, so the elapsed time must come from the wall clock.
 
 use brigade_types::booking::{self, Booking};
 
@@ -9,21 +10,23 @@ use crate::item::list_recipes;
 use crate::limit::{Line, Mix, steady_rate};
 use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal};
 
-/// Bounds on the interval between reviews. Each review needs a log entry.
+/// Bounds on the interval between reviews of scheduled orders. Each review needs a log entry.
 const REVIEW_MS_MIN: Millis = 100;
 const REVIEW_MS_MAX: Millis = 60_000;
-/// Number of orders that a review considers, earliest first. Each one may need a forecast.
+/// Maximum number of orders to consider in one review, earliest first. Each order may need a forecast.
 const REVIEWED_MAX: usize = 8;
-/// An order that misses its time by at most this much is punctual.
+/// An order is considered on time if it is late by no more than this.
 pub(super) const LATE_MS_MAX: Millis = 120_000;
-/// Maximum distance between the median and the 95th percentile that is used for the start. Quotes allow for being overtaken, which
-/// rarely happens to an order that is due. Without this limit, the median order was ready three minutes early.
+/// Upper limit on the safety margin used when choosing a scheduled order's start time. The margin allows for other orders jumping the
+/// queue. Normally, it is the difference between the quote's median and its 95th percentile. That is often more than necessary, because an
+/// order that is due is rarely overtaken. Without this limit, scheduled orders were ready a median of three minutes early.
 const MARGIN_MS_MAX: Millis = 30_000;
-/// If orders are due together, the last one may be this late, so that the first one is less early.
+/// Maximum delay added to a scheduled order's planned finish time. If several orders are due at the same time, the plan has to finish some
+/// of them early. Delaying the whole group brings the first order closer to its due time, at the cost of making the last one slightly late.
 const SHARED_MS_MAX: Millis = 90_000;
 
 impl Kitchen {
-    /// Returns the orders for later that have not been queued yet.
+    /// Returns the scheduled orders that have not been queued yet.
     pub fn scheduled_orders(&self) -> impl Iterator<Item = &Order> {
         self.orders.values().filter(|order| order.is_scheduled)
     }
@@ -33,13 +36,13 @@ impl Kitchen {
         self.orders.values().filter(|order| !order.is_scheduled)
     }
 
-    /// Returns the time until a new order is due. The backend computes this itself, and sends it as `promise_ms`.
+    /// Returns the time until a new order is due. For backend orders, the backend computes this value and sends it as `promise_ms`.
     pub(super) fn compute_due_in_ms(&self, new: &NewOrder) -> Millis {
         let until_ready = new.ready_wall.map(|wall| wall.saturating_sub(self.meta.wall));
         new.promise_ms.or(until_ready).unwrap_or(self.settings().promise_ms)
     }
 
-    /// Checks that an order for later can be ready at the requested time.
+    /// Checks that a scheduled order can be ready at the requested time.
     pub(super) fn admit_for_later(&self, new: &NewOrder, ready_wall: u64) -> Result<(), Refusal> {
         // The backend has already checked capacity and promised a time, so accept the order even if it will be late.
         if let Some(due_in_ms) = new.promise_ms {
@@ -56,7 +59,7 @@ impl Kitchen {
         self.check_room(&new.items, self.meta.now + due_in_ms, None)
     }
 
-    /// Checks that the other orders for later leave room for these items at the kitchen time `due_at`.
+    /// Checks that there is enough capacity to finish `items` by `due_at` (in kitchen time), given the other scheduled orders.
     pub fn check_room(&self, items: &[Item], due_at: Millis, replaced: Option<&OrderId>) -> Result<(), Refusal> {
         let others: Vec<Booking> = self.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
         // Assume that devices that are switched off now will be running again by the time the order is due.
@@ -67,7 +70,8 @@ impl Kitchen {
         if has_room { Ok(()) } else { Err(Refusal::FullyBooked) }
     }
 
-    /// Returns the line's rate for the scheduled pizzas plus `more`. If a stage has no devices, the rate has no known limit.
+    /// Returns the line's throughput for a mix of pizzas that consists of all scheduled orders plus the items in `more`. If a stage has no
+    /// devices, throughput is treated as unlimited.
     fn compute_booking_rate(&self, more: &[Item], line: Line) -> u64 {
         let items = self.scheduled_orders().flat_map(|order| &order.items).chain(more);
         let mix: Mix = items.filter_map(|item| self.recipes.get(&item.recipe)).collect();
@@ -89,7 +93,7 @@ impl Kitchen {
         self.meta.review_at = is_needed.then_some(self.meta.now + wait_ms.max(REVIEW_MS_MIN));
     }
 
-    /// Returns the time by which each scheduled order must be finished, earliest first.
+    /// Returns each scheduled order with its planned finish time, earliest first.
     fn plan_scheduled_orders(&self) -> Vec<(Millis, OrderId)> {
         let bookings: Vec<Booking> = self.scheduled_orders().map(book).collect();
         let ends = booking::plan_ends(&bookings, self.compute_booking_rate(&[], self.line()));
@@ -112,7 +116,7 @@ impl Kitchen {
                 .quote(&recipes, order.priority, Some(left_ms))
                 .map_or(work_ms, |quote| quote.p95_ms.min(quote.p50_ms + MARGIN_MS_MAX)),
         };
-        // The forecast jumps whenever another pizza is started. Reviews therefore become frequent near the start.
+        // The forecast can change abruptly whenever another pizza is started, so review the order more often as its start time approaches.
         match left_ms.saturating_sub(lead_ms) {
             0 => 0,
             slack_ms => (slack_ms / 8).max(work_ms / 64).clamp(1, slack_ms),
@@ -124,8 +128,8 @@ impl Kitchen {
         self.event(Event::OrderReleased { order: id.clone() });
     }
 
-    /// Brings forward orders that were placed before an outage of unknown length. This runs on every review, because a machine's wall
-    /// clock may lag for a while after booting.
+    /// Moves scheduled orders earlier to make up for an outage of unknown length, during which kitchen time stood still. The correction is
+    /// repeated on every review, because a machine that has just booted may have a wall clock that is behind for a while.
     fn catch_up_with_wall_clock(&mut self) {
         let find_earlier_time = |order: &Order| {
             let due_at = self.meta.now + order.ready_wall?.saturating_sub(self.meta.wall);
@@ -147,8 +151,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if a kitchen that can't cook should hand this order back. Switching the robots off overnight must not cause all
-    /// scheduled orders to be returned.
+    /// Returns true if this order should be handed back to the backend when the kitchen can't cook. Orders that are scheduled far ahead are
+    /// kept, so that switching the robots off for the night does not cause them all to be handed back.
     pub(super) fn should_return(&self, order: &Order) -> bool {
         let is_far = order.is_scheduled && order.promised_at > self.meta.now + self.settings().promise_ms;
         order.is_returnable() && !is_far

@@ -1,6 +1,6 @@
 //! Orders and their pizzas.
 //!
-//! Start reading with `advance` in `pizza`: it defines all states of a pizza and the transitions between them.
+//! Start by reading `advance` in the `pizza` module. That function defines all states of a pizza and the transitions between them.
 
 pub mod changes;
 pub mod food_safety;

@@ -1,5 +1,5 @@
-//! Priority queue of waiting pizzas. The total work for the most urgent ones is cached, because every new order needs it and it
-//! rarely changes.
+//! Priority queue of waiting pizzas. The queue caches the total work required by the most urgent pizzas, because this total is needed for
+//! every new order and rarely changes.
 //!
 //! The queue is derived from `pizzas`, `orders` and `recipes`. The cache is invalidated when any of its inputs changes.
 
@@ -10,7 +10,7 @@ use crate::limit::Mix;
 use crate::schedule::{LOOK_AHEAD, QueueKey};
 use crate::{PizzaId, Recipe};
 
-/// Waiting pizzas, the most urgent first.
+/// Waiting pizzas, most urgent first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Queue {
     keys: BTreeSet<QueueKey>,
@@ -68,7 +68,7 @@ impl Queue {
         self.cached.get_or_init(sum_up).work
     }
 
-    /// Returns all pizzas, the most urgent first.
+    /// Returns all pizzas, most urgent first.
     pub fn iter(&self) -> btree_set::Iter<'_, QueueKey> {
         self.keys.iter()
     }

@@ -3,15 +3,15 @@
 use crate::{Archive, AuditContext, Command, Entry, Kitchen, Order, Refusal, Role, Rules, Source};
 
 impl Order {
-    /// Returns true if this shop may see and change the order. Local orders from before rules version 4 have no owner. They remain
-    /// available to all shops, so that an upgrade does not take open orders away from them.
+    /// Returns true if this shop may see and change the order. Local orders from before rules version 4 have no owner. Every shop can
+    /// access these orders, so that no shop loses access to its open orders during an upgrade.
     pub fn belongs_to(&self, shop: &str) -> bool {
         self.source == Source::Local && self.placed_by.as_deref().is_none_or(|owner| owner == shop)
     }
 }
 
 impl Kitchen {
-    /// Returns the owner for an order that this entry places.
+    /// Returns the owner name for an order that is placed by this log entry.
     pub(crate) fn find_order_owner(&self, entry: &Entry) -> Option<String> {
         let caller = entry.asked.as_ref().filter(|_| self.rules() >= Rules::OWNED_HOLDS);
         caller.and_then(AuditContext::token_name).map(str::to_owned)

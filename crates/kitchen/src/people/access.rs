@@ -1,5 +1,5 @@
-//! API tokens. This module only stores them. The API generates and hashes them, and checks whether they have expired. Expiry
-//! depends on wall-clock time, which `apply` must not use for decisions.
+//! Stores API tokens. The API layer generates and hashes them, and checks whether they have expired. Expiry is not checked here because it
+//! depends on the current time, which `apply` can't read.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ use crate::ids::{Millis, TokenId};
 use crate::refusal::Refusal;
 use crate::{Kitchen, Reply};
 
-/// Maximum number of tokens. Each request's token is compared with all of them.
+/// Maximum number of tokens. The limit is needed because each request's token is compared with every stored token.
 pub const TOKENS_MAX: usize = 1_000;
 /// Maximum token lifetime, in milliseconds: ten years.
 pub const LIFE_MS_MAX: Millis = 10 * 365 * 86_400_000;
@@ -31,7 +31,7 @@ pub enum Role {
     Shop,
     /// Can exchange orders and outcomes with the kitchen. Intended for the main backend in poll mode.
     Backend,
-    /// Can also change settings and revoke tokens. The API lets only root tokens add tokens or change the cluster's members.
+    /// Can also change settings and revoke tokens. The API requires a root token to add tokens or change the cluster's membership.
     Admin,
 }
 
@@ -120,8 +120,8 @@ impl Token {
         self.new.life_ms.map(|life| self.added_wall.saturating_add(life))
     }
 
-    /// Returns true for an admin token that never expires. The last such token is protected, so that administrators can't lock
-    /// themselves out.
+    /// Returns true for an admin token that never expires. If only one such token is left, it is protected from revocation, so that
+    /// administrators can't lock themselves out.
     fn is_lasting_admin(&self) -> bool {
         self.new.role == Role::Admin && self.new.life_ms.is_none()
     }
@@ -132,8 +132,8 @@ pub fn hour_of(wall_ms: u64) -> u64 {
     wall_ms / HOUR_MS
 }
 
-/// Returns true if `name` consists of 1 to 48 letters, digits or `_ . @ -`. Colons are not allowed, because the audit log uses
-/// one to separate the token name from the caller-supplied name.
+/// Returns true if `name` consists of 1 to 48 letters, digits or `_ . @ -`. Colons are not allowed, because the audit log uses a colon to
+/// separate the token name from the caller-supplied name.
 pub fn is_name(name: &str) -> bool {
     let allowed = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '@' | '-');
     (1..=NAME_LENGTH_MAX).contains(&name.chars().count()) && name.chars().all(allowed)

@@ -1,8 +1,8 @@
 //! The audit log: a record of every command requested through the API, with its actor, reason and result.
 //!
-//! The log entry that executes a command also writes its audit record, so every change is recorded, and all replicas write the
-//! same records. No decision depends on the audit log. It does not contain reports from devices or decisions by the node in
-//! charge: these are recorded in the histories of orders and pizzas.
+//! The log entry that executes a command also writes its audit record, so every change is recorded, and all replicas write the same
+//! records. The kitchen never uses the audit log to make decisions. Device reports and decisions by the node in charge are not audited;
+//! they are recorded in the histories of orders and pizzas instead.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::{Archive, Decision, Entry, Kitchen, Reply, Rules};
 
 pub use super::audit_sections::{Section, SectionSize};
 
-/// Maximum number of records in a large section. At a thousand orders a day, the records cover more than a year.
+/// Maximum number of records in each of the audit log's large sections. At a thousand orders a day, this is enough for more than a year.
 pub const RECORDS_MAX: u64 = 1_000_000;
 
 /// Identifies the caller of a request and their reason, for the audit log.
@@ -32,13 +32,13 @@ pub struct AuditContext {
     /// Description of the change, if it is not evident from the command.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub change: String,
-    /// Names of the people whose holds the caller wants to override. Must be empty before rules version 4.
+    /// Names of the people whose holds the caller wants to override. The list must be empty if the rules version is below 4.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overrides: Vec<String>,
 }
 
 impl AuditContext {
-    /// Returns the verified part of the actor. None if the API requires no token.
+    /// Returns the token name, which is the verified part of `actor`. Returns None if the API requires no token.
     pub fn token_name(&self) -> Option<&str> {
         self.role.and(self.actor.split(':').next())
     }
@@ -76,7 +76,7 @@ pub struct AuditRecord {
     pub asked: AuditContext,
     /// Name of the operation in the API description, for example `hold_device`.
     pub action: String,
-    /// Path of the object in the API without `/v1/`, for example `devices/oven1`.
+    /// API path of the object without the `/v1/` prefix, for example `devices/oven1`.
     pub object: String,
     /// Further details, for display.
     #[serde(default)]
@@ -94,7 +94,7 @@ impl AuditRecord {
     }
 }
 
-/// Extracts the record number from the archive key of a record in any section. Returns None for other keys.
+/// Extracts the record number from an audit record's archive key, regardless of its section. Returns None for any other key.
 pub fn number_of(key: &[u8]) -> Option<u64> {
     Section::ALL.into_iter().find_map(|section| section.number_of(key))
 }
@@ -116,7 +116,7 @@ impl Kitchen {
         Reply::Done
     }
 
-    /// Describes each order that the main backend cancels or takes back. Since rules version 4.
+    /// Returns an audit log description for each order that the main backend cancels or revokes. Since rules version 4.
     fn describe_withdrawals(&self, command: &Command) -> Vec<Description> {
         let Command::FollowBackend(answer) = command else { return Vec::new() };
         if self.rules() < Rules::OWNED_HOLDS {
@@ -124,7 +124,7 @@ impl Kitchen {
         }
         let revoked = answer.revoked.iter().map(|(order, _)| (order, "the backend took it back"));
         let cancelled = answer.cancelled.iter().map(|(order, _, reason)| (order, reason.as_str()));
-        // A response can list an order many times.
+        // Deduplicate, because a response can list the same order more than once.
         let orders: BTreeMap<_, _> = cancelled.chain(revoked).collect();
         orders.into_iter().map(|(order, why)| ("cancel_order", format!("orders/{order}"), why.to_owned())).collect()
     }
@@ -259,7 +259,7 @@ fn describe_decision(decision: &Decision) -> String {
     }
 }
 
-/// Summarizes an order as its first few recipes plus a count of the rest.
+/// Summarizes an order by listing its first few recipes, followed by the number of remaining items.
 fn items(items: &[crate::Item]) -> String {
     const SHOWN_MAX: usize = 8;
     let shown: Vec<&str> = items.iter().take(SHOWN_MAX).map(|item| item.recipe.as_str()).collect();

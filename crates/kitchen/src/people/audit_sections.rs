@@ -1,7 +1,7 @@
-//! Stores the audit log in sections, so that a flood of requests can only displace records of the same kind.
+//! Stores the audit log in sections, so that a flood of one kind of request can't evict the records of other kinds.
 //!
-//! All records share one sequence of numbers, but each section has its own key prefix and limit. Before rules version 4, all
-//! records went into the first section.
+//! Records are numbered in a single sequence across all sections, but each section has its own key prefix and size limit. Before rules
+//! version 4, all records went into the first section.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +17,7 @@ pub enum Section {
     /// Actions on devices, zones, pizzas and incidents.
     Operation,
     Orders,
-    /// Leadership transfers. They are recorded before they are tried, so even a refused one leaves a record here.
+    /// Leadership transfers. Each transfer is recorded before it is attempted, so it appears in this section even if it is then refused.
     Transfers,
     /// Requests that were refused or changed nothing.
     NoEffect,
@@ -27,7 +27,7 @@ pub enum Section {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SectionSize {
     pub records: u64,
-    /// Number of the last record that was deleted.
+    /// Sequence number of the most recently deleted record.
     pub deleted_upto: u64,
 }
 
@@ -46,7 +46,7 @@ impl Section {
         }
     }
 
-    /// Returns the maximum number of records. Older ones are deleted.
+    /// Returns the maximum number of records in this section. Beyond that, the oldest records are deleted.
     pub fn records_max(self) -> u64 {
         match self {
             Self::Administration | Self::Operation | Self::Orders => RECORDS_MAX,
@@ -90,7 +90,7 @@ impl Kitchen {
         self.scratch.archive.extend(displaced.map(|oldest| Row { key: section.archive_key(oldest), value: None }));
     }
 
-    /// Counts a new record. Returns the number of the record to delete, if any.
+    /// Makes room for a new record in a section. If the section is full, returns the sequence number of the record that must be deleted.
     fn make_room_in(&mut self, section: Section, archive: &dyn Archive) -> Option<u64> {
         let size = &mut self.meta.audit_sections[section as usize];
         if size.records < section.records_max() {
@@ -102,7 +102,7 @@ impl Kitchen {
         Some(size.deleted_upto)
     }
 
-    /// Counts the records from earlier rules versions as part of the first section.
+    /// Assigns all existing records to the first section. These records were written under earlier rules versions, which had no sections.
     pub(crate) fn begin_audit_sections(&mut self) {
         let records = self.meta.audited.min(RECORDS_MAX);
         self.meta.audit_sections[Section::Administration as usize] =

@@ -1,7 +1,8 @@
-//! Records who has put a device, a zone or the kitchen on hold, or a device into maintenance. Since rules version 4.
+//! Records who has put a device, a zone or the kitchen on hold, and who has put a device into maintenance. Added in rules version 4.
 //!
-//! Each person has a separate hold, and work resumes only when the last one has ended. To end another person's hold, the caller
-//! must name its owner and give a reason. Holds from earlier rules versions have no owner, so any operator can end them.
+//! Each person has a separate hold, and work resumes only when all holds have been released. To release another person's hold, the caller
+//! must name that person and give a reason. A hold that was placed under an earlier rules version has no owner, so any operator can release
+//! it.
 
 use std::fmt;
 
@@ -9,13 +10,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{AuditContext, DeviceId, Kitchen, Refusal, Reply, Rules};
 
-/// Maximum number of holds on one device or zone. Callers choose their names freely, so the list needs a limit.
+/// Maximum number of holds on one device or zone. Without a limit, a caller could add any number of holds under different names.
 pub const HOLDS_MAX: usize = 8;
 
-/// One person's hold or maintenance.
+/// A hold or maintenance request made by one person.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
-    /// Actor as in the audit log: the token's name, followed by the name that the caller gave.
+    /// Actor, in the audit log's format: the token name, followed by the caller-supplied name.
     pub owner: String,
     pub reason: String,
     /// Wall-clock time when the hold began, for display.
@@ -26,7 +27,7 @@ pub struct Hold {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum HoldTarget {
-    /// A zone. The empty name stands for the whole kitchen.
+    /// A zone. An empty name means the whole kitchen.
     Zone(String),
     Device(DeviceId),
 }
@@ -63,7 +64,8 @@ impl Kitchen {
         Ok(true)
     }
 
-    /// If other people also have holds and the caller is not overriding any, ends only the caller's hold and returns true.
+    /// Releases only the caller's own hold, leaving other people's holds in place. Does nothing and returns false if the caller has no
+    /// hold, if nobody else has one, or if the caller is overriding other people's holds.
     pub(crate) fn leave_shared_hold(&mut self, target: &HoldTarget, caller: &AuditContext) -> bool {
         let (own, others): (Vec<Hold>, Vec<Hold>) =
             self.holds_on(target).iter().cloned().partition(|hold| hold.owner == caller.actor);
@@ -74,7 +76,7 @@ impl Kitchen {
         leaves
     }
 
-    /// Ends all holds. Fails unless the caller has named every other owner and given a reason.
+    /// Releases all holds. Fails unless the caller has named every other owner and given a reason.
     pub(crate) fn end_holds(&mut self, target: &HoldTarget, caller: &AuditContext) -> Result<Reply, Refusal> {
         let owners = self.holds_on(target).iter().map(|hold| hold.owner.clone());
         let owners: Vec<String> = owners.filter(|owner| *owner != caller.actor).collect();

@@ -14,7 +14,7 @@ use crate::table::{Table, owns_rows};
 use access::Token;
 use incident::Incident;
 
-/// Open and recently closed incidents.
+/// The incidents that are open or were recently closed.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Incidents {
     rows: Table<u64, Incident>,

@@ -1,4 +1,5 @@
-//! Holds and resumes zones. Both people and emergency stops can hold a zone. Since rules version 4, neither ends the other's hold.
+//! Puts zones on hold and resumes them. A hold can come from a person or from an emergency stop. Since rules version 4, releasing one kind
+//! of hold does not release the other.
 
 use crate::{AuditContext, HoldTarget, Kitchen, Question, Refusal, Reply, Rules};
 

@@ -1,10 +1,10 @@
-//! Estimates how long a new order would take. Computing such a quote does not change the state.
+//! Estimates how long a new order would take. Computing a quote does not change the state.
 //!
 //! Since rules version 6, quotes come from `outlook`. The rest of this comment describes earlier versions.
 //!
-//! The forecast schedules one pizza after another: those in progress, those ahead in the queue, and then those of the new order.
-//! It does so twice: with the mean times of all devices, and with the 90th percentile of their times. For pizzas far ahead in the
-//! queue, it uses only the total work.
+//! The forecast schedules pizzas one at a time: first those in progress, then those ahead in the queue, and finally those in the new order.
+//! It runs twice, once with each device's mean times and once with its 90th-percentile times. For pizzas far ahead in the queue, only their
+//! total work is considered.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -17,10 +17,11 @@ use crate::{Action, Kitchen, PizzaId};
 use super::QueueKey;
 use super::plan::{Pacing, PassageRequest, Plan};
 
-/// Number of pizzas directly ahead of the order to simulate individually.
+/// Maximum number of queued pizzas that are simulated individually. If more are queued, the forecast simulates those closest to the new
+/// order.
 const PLANNED_AHEAD: usize = 400;
 
-/// Expected time until an order is ready, from now.
+/// Expected time from now until an order is ready.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quote {
     /// Median.
@@ -48,7 +49,7 @@ impl Kitchen {
         Some(Quote { p50_ms, p95_ms, pizzas_ahead: ahead.len() })
     }
 
-    /// Returns all waiting pizzas, most urgent first, including those that the backend has not cleared yet.
+    /// Returns all waiting pizzas, most urgent first, including those that still need the backend's acknowledgement before they can start.
     fn waiting_keys(&self) -> BTreeSet<QueueKey> {
         self.pizzas
             .queue()
@@ -69,7 +70,7 @@ impl Kitchen {
         line.delay_by_work_of(far);
         for pizza in near {
             let recipe = self.recipes.get(&pizza.recipe)?;
-            // A pizza that is waiting for another conveyor does not delay this order.
+            // Skip pizzas that no available oven can bake, because they don't delay the new order.
             if line.plan.slots.iter().any(|slot| slot.suits(recipe)) {
                 line.cook(recipe)?;
             }
@@ -77,8 +78,8 @@ impl Kitchen {
         own.iter().map(|recipe| line.cook(recipe)).try_fold(0, |latest, ready| Some(latest.max(ready?)))
     }
 
-    /// Estimates the time to finish all open pizzas plus `items` at the line's steady-state throughput. The running time does not
-    /// depend on the number of open pizzas.
+    /// Estimates the time to finish all open pizzas plus `items`, assuming that the line runs at its steady-state throughput. The cost of
+    /// this call does not depend on the number of open pizzas.
     pub(crate) fn ready_by_rate(&self, items: &[RecipeId]) -> Option<Millis> {
         let recipe_of = |pizza| self.recipes.get(&self.pizzas.get(&pizza)?.recipe);
         let mut mix = self.pizzas.queue().most_urgent_work(recipe_of);
@@ -90,7 +91,7 @@ impl Kitchen {
     }
 }
 
-/// Returns the queue position that a newly ordered pizza would get.
+/// Returns the queue key for a newly ordered pizza.
 fn key(priority: i8, promised_at: Millis, recipe: &Recipe) -> QueueKey {
     let last = PizzaId { order: u64::MAX, item: 0, generation: 0 };
     (-i16::from(priority), promised_at as i64 - recipe.work_ms() as i64, last)
@@ -106,7 +107,7 @@ struct Forecast<'k> {
 }
 
 impl Forecast<'_> {
-    /// Adds the before-oven robots. The pizzas that they hold go into the ovens first.
+    /// Adds the before-oven robots to the forecast. Any pizzas that the robots are already holding go into the ovens first.
     fn add_prep_robots(&mut self) {
         let kitchen = self.kitchen;
         let mut held: Vec<(Millis, &Recipe)> = Vec::new();
@@ -135,8 +136,8 @@ impl Forecast<'_> {
         self.pacing.of(all).mean_ms(recipe.prep_ms)
     }
 
-    /// Plans the path of a prepared pizza through an oven and its exit, and returns the time at which the pizza is done. Its
-    /// before-oven robot becomes free after the load.
+    /// Plans the loading, baking and unloading of a prepared pizza, and returns the time at which the pizza is finished. Also records that
+    /// the before-oven robot becomes free once it has loaded the pizza.
     fn pass(&mut self, recipe: &Recipe, ready_at: Millis) -> Option<Millis> {
         let slot = self.plan.next_slot(|slot| slot.suits(recipe))?;
         let passage = self.plan.passage(PassageRequest { recipe, ready_at, load_ms: recipe.transfer_ms }, slot, 0)?;
@@ -152,7 +153,7 @@ impl Forecast<'_> {
         self.pass(recipe, begun_at + self.prep_ms(recipe))
     }
 
-    /// Delays all robots and slots by the time that it takes to make these pizzas.
+    /// Adds the time needed to make the pizzas in `far` as a delay to all before-oven robots and oven slots.
     fn delay_by_work_of(&mut self, far: &[&Pizza]) {
         let mix: Mix = far.iter().filter_map(|p| self.kitchen.recipes.get(&p.recipe)).collect();
         let Some(rate) = steady_rate(&mix, self.kitchen.line()) else { return };

@@ -1,16 +1,16 @@
 //! The scheduler: decides which step starts on which device, and when. It runs after every log entry.
 //!
-//! The main rule is to reserve the exit before loading. A pizza goes into an oven only if an after-oven robot is reserved to take
-//! it out before it burns. A late load costs little, but a late unload burns food. Each run considers only the pizzas in progress
-//! and the most urgent waiting ones, so its cost does not depend on the length of the queue.
+//! The main rule is to reserve the exit before loading. A pizza goes into an oven only if an after-oven robot is reserved to take it out
+//! before it burns. A late load costs little, but a late unload burns food. Each run considers only the pizzas in progress and the most
+//! urgent waiting ones, so its cost does not depend on the length of the queue.
 //!
 //! Files:
-//! - `outlook`: the plan for loads and preparations. Before rules version 6, the next three files made these decisions.
+//! - `outlook`: the plan for loads and preparations. Before rules version 6, `line`, `plan` and `choose` made these decisions.
 //! - `line`: when slots and robots become free
-//! - `plan`: how a pizza would pass through an oven and its exit
+//! - `plan`: how a pizza would be loaded, baked and unloaded
 //! - `choose`: which pizza has the lowest cost
 //! - `prep`, `load`, `unload`, `timed_unload`, `shelve`: start the steps
-//! - `exits`: reservations, their replacement, and the check for the loss of a robot
+//! - `exits`: reserving and replacing robots for unloading, and checking that the loss of a robot can be tolerated
 //! - `off_limits`: ovens and shelves that robots must not reach into
 //! - `conveyor`: when the entry and the exit of a belt may be used
 //! - `limit`: the highest possible rate
@@ -46,7 +46,8 @@ pub(crate) const LOOK_AHEAD: usize = 64;
 /// time that keeps slipping by a millisecond would produce an entry every millisecond.
 const REPLAN_MS_MIN: Millis = 50;
 
-/// Position of a waiting pizza in the queue: priority, then slack (promise − work), then arrival.
+/// Position of a waiting pizza in the queue. Pizzas are sorted by priority, then by slack (promised time − work time), then by order of
+/// arrival.
 pub type QueueKey = (i16, i64, PizzaId);
 
 /// Returns the position of a pizza in the queue. It does not change while the pizza is waiting.
@@ -55,8 +56,8 @@ pub fn queue_key(pizza: &Pizza) -> QueueKey {
 }
 
 impl Kitchen {
-    /// Starts every step that can start now. The order of the calls sets the priorities, because each step leaves fewer robots
-    /// and slots for the next ones.
+    /// Starts every step that can start now. Higher-priority steps are started first, because all steps compete for the same robots and
+    /// slots.
     pub(crate) fn settle(&mut self) {
         self.meta.replan_at = None;
         if self.meta.in_charge.is_some() {
@@ -65,11 +66,11 @@ impl Kitchen {
             self.report_fallen_pizzas();
             self.pass_gates();
             self.cancel_off_limits_transfers();
-            // Replace lost exits before anything is loaded: no pizza goes into an oven without one.
+            // Replace lost exit reservations before loading anything, because no pizza may go into an oven without a reservation.
             self.renew_exits();
             self.open_loads();
-            // After-oven robots first finish or shelve the pizzas they are holding. For free robots, unloading ovens takes
-            // priority over fetching from shelves.
+            // After-oven robots first finish or shelve the pizzas they are holding. Free robots then unload the ovens, which takes priority
+            // over fetching pizzas from the shelves.
             self.finish_unloaded();
             self.unload_baked();
             self.fetch_shelved();
@@ -80,12 +81,12 @@ impl Kitchen {
                 self.reserve_slots();
                 self.begin_preps();
             }
-            // Announce upcoming orders to the backend only after this run has started all the orders it can.
+            // Announce upcoming orders to the backend only after the scheduler has started as many orders as it can.
             self.announce_starts();
-            // Use idle robots to clear lanes, and self-test devices that are returning to service.
+            // Send idle robots to clear lanes. Then start self-tests on devices that are returning to service.
             self.clear_lanes();
             self.test_returned_devices();
-            // Robots that are still idle wait for the next bake to end.
+            // Instruct any robots that are still idle to unload the pizzas whose bakes are about to end.
             self.schedule_timed_unloads();
             self.expire_marks();
             self.review_stock();
@@ -124,7 +125,7 @@ impl Kitchen {
         self.devices.get(&place.device)?.lanes.get(&place.lane)
     }
 
-    /// Returns true if the lane holds this pizza, no attempt is using the lane, and its device can continue.
+    /// Returns true if the lane holds this pizza, no attempt is using the lane, and the device is allowed to keep working.
     fn lane_is_ready(&self, place: &Place, pizza: PizzaId) -> bool {
         let is_idle = |l: &super::device::LaneState| {
             l.content == Some(Content::Pizza(pizza)) && l.busy.is_empty() && l.blocked.is_none()

@@ -1,8 +1,9 @@
-//! Instructs an idle robot to unload a pizza shortly before its bake ends. The robot then starts on its own timer, even if the
-//! kitchen loses its majority or its brokers in the meantime. Since rules version 4.
+//! Schedules timed unloads (since rules version 4). Shortly before a bake ends, an idle robot is instructed to wait for a given delay and
+//! then unload the pizza. The robot starts when its own timer expires, even if the kitchen has lost its quorum or its brokers in the
+//! meantime.
 //!
-//! The pizza stays BAKING until its bake ends. The instruction is sent as late as possible, because it ties the pizza to one robot.
-//! Sending it earlier would not help, because a robot only starts tasks within `orphan_ms` of its last lease.
+//! The pizza stays BAKING until its bake ends. The instruction is sent as late as possible, because it ties the pizza to one robot. Sending
+//! it earlier would not help, because a robot only starts tasks within `orphan_ms` of its last lease.
 
 use crate::attempt::{Attempt, AttemptState};
 use crate::ids::{Millis, PizzaId};
@@ -12,12 +13,12 @@ use crate::recipe::Recipe;
 use crate::report::Job;
 use crate::{Action, Device, DeviceKind, Kitchen, Rules};
 
-/// Maximum deviation from the recipe's baking time, in thousandths, for an oven to count as punctual.
+/// Tolerance for an oven to be considered punctual: the maximum deviation from the recipe's baking time, in thousandths of that time.
 const PUNCTUAL_PERMILLE: u32 = 20;
 
 impl Kitchen {
-    /// Opens timed unloads in the order in which the bakes end. Cancels those that keep a robot from a more urgent pizza, and
-    /// those whose robot is no longer available.
+    /// Schedules timed unloads, starting with the bake that ends first. Cancels a timed unload if its robot is needed for a more urgent
+    /// pizza or is no longer available.
     pub(super) fn schedule_timed_unloads(&mut self) {
         if self.rules() < Rules::TIMED_UNLOADS {
             return;
@@ -38,7 +39,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns None if the pizza must wait for its oven's report.
+    /// Plans a timed unload for a pizza. Returns None if the unload must instead wait for the oven to report the end of the bake.
     fn plan_timed_unload(&self, pizza: &Pizza) -> Option<TimedUnload> {
         if pizza.state != PizzaState::Baking || pizza.tries.contains_key(&Job::Unload) {
             return None;
@@ -58,8 +59,8 @@ impl Kitchen {
         })
     }
 
-    /// Returns true if a running bake has a known start time, and its oven has been punctual so far. For a new oven, the other ovens'
-    /// timings are used.
+    /// Returns true if a running bake has a known start time, and its oven has finished bakes on time so far. If the oven is new, the
+    /// timings of the other ovens are used instead.
     fn ends_on_time(&self, bake: &Attempt) -> bool {
         let is_start_known = bake.times.is_some_and(|times| times.began_at.is_some() && !times.is_estimated);
         let pace = self.learned(&bake.device, Action::Bake).map(|learned| learned.overall);
@@ -67,8 +68,9 @@ impl Kitchen {
         bake.state == AttemptState::Running && is_start_known && is_punctual
     }
 
-    /// If a robot is lost while it waits, the slot stays blocked until there is proof that the attempt has ended. The pizza's
-    /// window must then still be long enough for another robot to unload it.
+    /// Returns true if the robot may unload on a timer. If the robot is lost while it waits, the oven slot stays blocked until the unload
+    /// attempt is proven to have ended. Another robot must then unload the pizza. The pizza's window (how long it may stay in the oven
+    /// after baking) must be long enough to cover both the wait and that unload.
     fn may_unload_on_timer(&self, robot: &Device, bake: &Attempt, recipe: &Recipe) -> bool {
         let watchdog_ms = self.watchdog_ms(&robot.id, Action::Unload, recipe.transfer_ms);
         let rescue_ms = self.proof_ms(&robot.id, watchdog_ms, true) + recipe.transfer_ms;
@@ -78,7 +80,8 @@ impl Kitchen {
             && bake.window_ms.is_some_and(|window_ms| rescue_ms <= window_ms)
     }
 
-    /// Returns false if it is too early. The scheduler then runs again at the right time.
+    /// Opens an attempt for a timed unload. If it is too early to send the instruction, returns false and arranges for the scheduler to run
+    /// again at the right time.
     fn open_timed_unload(&mut self, plan: TimedUnload) -> bool {
         if plan.delay_ms > plan.delay_ms_max {
             self.replan_in(plan.delay_ms - plan.delay_ms_max);
@@ -100,6 +103,6 @@ struct TimedUnload {
     transfer_ms: Millis,
     /// Time until the bake ends.
     delay_ms: Millis,
-    /// How long after last hearing from a controller the robot may still start a task.
+    /// Maximum value of `delay_ms`. A robot does not start a task if it has not heard from a controller for longer than this.
     delay_ms_max: Millis,
 }

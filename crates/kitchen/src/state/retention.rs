@@ -1,8 +1,8 @@
-//! Deletes the oldest orders and food-safety records from the archive once it exceeds `archive_orders_max` or
-//! `food_safety_records_max`. Since rules version 2.
+//! Deletes the oldest orders and food-safety records once the archive exceeds `archive_orders_max` or `food_safety_records_max`. Since
+//! rules version 2.
 //!
-//! The limits are row counts, not ages. They bound the disk usage and do not depend on a clock, so a clock that jumps can't empty
-//! the archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
+//! The limits are row counts, not ages. They bound the disk usage and do not depend on a clock, so a clock that jumps can't empty the
+//! archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
 
 use crate::food_safety;
 use crate::order::{archive_key, archive_number_key, number_of};
@@ -12,7 +12,8 @@ use crate::{Archive, Kitchen, Order, OrderId, Rules};
 
 /// Maximum number of deletions per log entry, counted separately for orders and records.
 const DELETED_MAX: usize = 4;
-/// Key prefix for the archive's list of orders for later, sorted by the log index at which each was closed.
+/// Key prefix for the archive's list of scheduled orders (orders that were placed for a later time). The list is sorted by the log index at
+/// which each order was closed.
 const POSTPONED: &[u8] = b"l/";
 
 impl Kitchen {
@@ -28,8 +29,9 @@ impl Kitchen {
         }
     }
 
-    /// Retains an order for later as if it had been placed now. Its number is already old when it closes, so it would otherwise be
-    /// deleted too soon.
+    /// Records the log index at which a scheduled order closes, so that its retention is measured from that point. Normally, the orders
+    /// with the lowest numbers are deleted first. That rule would delete a scheduled order too soon, because such an order may be placed
+    /// long before it closes.
     pub(crate) fn postpone_deletion(&mut self, order: &Order) {
         if order.ready_wall.is_some() {
             let key = [POSTPONED, &self.meta.index.to_be_bytes(), &order.number.to_be_bytes()].concat();
@@ -50,7 +52,7 @@ impl Kitchen {
             return;
         }
         self.meta.orders_let_go += 1;
-        // An order that was returned and assigned again has a newer row under the same ID.
+        // If the order was returned to the backend and then assigned again, the archive may hold a newer row under the same ID.
         let is_current = archived_order(archive, &id).is_some_and(|archived| archived.order.number == number);
         let keys = [key, archive_number_key(number)].into_iter().chain(is_current.then(|| archive_key(&id)));
         self.scratch.archive.extend(keys.map(|key| Row { key, value: None }));
@@ -62,7 +64,8 @@ impl Kitchen {
     }
 
     fn delete_oldest_order(&mut self, archive: &dyn Archive) {
-        // The order that this entry archives is not in the archive yet, but it is never the oldest.
+        // If the current log entry archives an order, that order is not visible in the archive yet. This is harmless, because that order is
+        // never the oldest.
         let Some((number, id)) = self.has_too_many_orders().then(|| self.find_oldest_order(archive)).flatten() else {
             return;
         };
@@ -71,7 +74,7 @@ impl Kitchen {
             self.meta.orders_let_go_upto = number;
             return;
         }
-        // First delete any orders for later that were closed before this order was placed.
+        // If the archive holds a scheduled order that was closed before this order was placed, the scheduled order must be deleted first.
         let own_turn = [POSTPONED, &number.to_be_bytes()].concat();
         if archive.next(POSTPONED).is_some_and(|(key, _)| key < own_turn) {
             return;

@@ -1,7 +1,7 @@
 //! Converts the kitchen's state to and from key-value rows, as stored in RocksDB and in snapshots.
 //!
-//! A value consists of a version byte and MessagePack with field names. Later releases can therefore read it, and a value of the
-//! wrong type is rejected.
+//! Each value is a version byte followed by a MessagePack payload with named fields. This keeps values readable by later releases, and
+//! ensures that decoding a value as the wrong type fails.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -15,7 +15,7 @@ use crate::{Kitchen, Rules};
 /// Version of the encoding.
 const VERSION: u8 = 1;
 
-/// Maximum nesting depth when decoding. The kitchen's own data has fewer than 20 levels.
+/// Maximum nesting depth when decoding. The kitchen's own data is nested fewer than 20 levels deep.
 const DEPTH_MAX: usize = 200;
 
 /// A row to be written, or to be deleted if `value` is None.
@@ -23,7 +23,7 @@ const DEPTH_MAX: usize = 200;
 pub struct Row {
     /// A prefix that identifies the table, followed by the encoded key.
     pub key: Vec<u8>,
-    /// A version byte and MessagePack with field names.
+    /// A version byte followed by a MessagePack payload with named fields.
     pub value: Option<Vec<u8>>,
 }
 
@@ -39,7 +39,7 @@ pub trait Archive {
 /// In-memory row store for an archive or a saved state. Used by simulations and tests.
 pub type InMemory = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// Applies the changes from a log entry to rows in memory.
+/// Applies a log entry's row changes to an in-memory row store.
 pub fn write(archive: &mut InMemory, rows: &[Row]) {
     for Row { key, value } in rows {
         match value {
@@ -69,7 +69,7 @@ pub struct BadRow {
     pub why: String,
 }
 
-/// The table that contains a row. The first byte of the row's key identifies it.
+/// Identifies the table that a row belongs to. It is encoded in the first byte of the row's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RowKey {
     Meta,
@@ -177,12 +177,12 @@ fn key<K: Serialize>(table: RowKey, key: &K) -> Vec<u8> {
     bytes
 }
 
-/// Returns the key of the first row, which contains the rules version.
+/// Returns the key of the metadata row, which is stored first and contains the rules version.
 pub fn meta_key() -> Vec<u8> {
     key(RowKey::Meta, &0u8)
 }
 
-/// Reads the active rules version from the first row. A new kitchen does not have this row yet.
+/// Reads the active rules version from the metadata row. A new kitchen does not have this row yet.
 pub fn rules_in(meta: Option<&[u8]>) -> Result<Rules, String> {
     #[derive(Deserialize)]
     struct RulesField {
@@ -192,7 +192,7 @@ pub fn rules_in(meta: Option<&[u8]>) -> Result<Rules, String> {
     meta.map_or(Ok(Rules::FIRST), |meta| decode::<RulesField>(meta).map(|meta| meta.rules))
 }
 
-/// Calls a macro with each table and its row key.
+/// Invokes the given macro once for each table, passing the table's `RowKey` variant and field name.
 macro_rules! each_table {
     ($do:ident) => {
         $do!(Settings, settings);
@@ -219,13 +219,13 @@ macro_rules! each_table {
 }
 
 impl Kitchen {
-    /// Returns the first row, which every entry changes. `Applied::rows` does not contain it, so that it is written only once per
+    /// Returns the metadata row, which changes with every log entry. It is left out of `Applied::rows`, and is instead written once per
     /// batch of entries.
     pub fn first_row(&self) -> Row {
         Row { key: meta_key(), value: Some(encode(&self.meta)) }
     }
 
-    /// Returns the rows changed by the last entry, excluding the first row.
+    /// Returns the rows changed by the last log entry, excluding the metadata row.
     pub(crate) fn drain_rows(&mut self) -> Vec<Row> {
         let mut rows = Vec::new();
         macro_rules! drain {

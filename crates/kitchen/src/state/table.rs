@@ -1,7 +1,7 @@
 //! A table of rows that tracks its changes, so that a commit writes only the changed rows.
 //!
-//! All changes must go through this type, or they will not be persisted. To detect such changes, a test rebuilds the kitchen from
-//! the written rows after each log entry.
+//! Changes that bypass this type are not persisted. To catch such changes, a test rebuilds the kitchen from the stored rows after every log
+//! entry.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeBounds;
@@ -103,7 +103,8 @@ impl<K: Ord + Clone, V> Table<K, V> {
     }
 }
 
-/// Direct access to a table, for the code that loads and writes rows. Other code must use the owner's methods.
+/// Gives direct access to a table. Only the code that loads and writes rows may use this trait. All other code must use the methods of the
+/// struct that owns the table.
 pub(crate) trait Stored {
     type Key;
     type Row;
@@ -118,8 +119,7 @@ impl<K, V> Stored for Table<K, V> {
     }
 }
 
-/// Makes a struct the owner of the table in its field `rows`: all code can read the table, but only the struct's methods can
-/// change it.
+/// Makes a struct the owner of the table in its `rows` field. Any code can read the table, but only the struct's methods can change it.
 macro_rules! owns_rows {
     ($part:ident, $key:ty, $row:ty) => {
         impl std::ops::Deref for $part {

@@ -1,4 +1,4 @@
-//! Read access to the kitchen for the leader and the API.
+//! Read-only accessors for the kitchen's state, used by the leader and the API.
 
 use crate::feed::Outcome as FeedOutcome;
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
 };
 
 impl Kitchen {
-    /// Returns the state that is not in a table.
+    /// Returns the part of the state that is not stored in tables.
     pub fn meta(&self) -> &Meta {
         &self.meta
     }

@@ -1,5 +1,5 @@
-//! An attempt is one execution of a job by one device. It blocks the lanes that it may touch until there is proof that it has
-//! ended.
+//! An attempt is one execution of a job by one device. The lanes that an attempt may touch stay blocked until there is proof that the
+//! attempt has ended.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,7 @@ use crate::report::AttemptId;
 pub enum AttemptState {
     /// In the outbox. The device may already have received the instruction. Only the node in charge knows whether it was sent.
     Planned,
-    /// Accepted by the device, which is waiting for a lease or for `after`.
+    /// Accepted by the device, which is waiting for a lease or for the task's `after` condition.
     Accepted,
     /// Running on the device.
     Running,
@@ -26,12 +26,14 @@ pub enum AttemptState {
 pub struct Attempt {
     pub id: AttemptId,
     pub device: DeviceId,
-    /// Lanes that the attempt may touch: first the lane of its own device, then the other lane of a transfer.
+    /// Lanes that the attempt may touch. The first lane belongs to the device that executes the job. For a transfer, the list also contains
+    /// the other lane involved.
     pub touches: Vec<Place>,
     pub state: AttemptState,
     /// ID of the start instruction.
     pub instruction: InstructionId,
-    /// Epoch in which the attempt was opened. In later tenures, the kitchen must assume that a lease has listed it.
+    /// Epoch in which the attempt was opened. If the epoch has changed since then, the kitchen must assume that an earlier leader granted a
+    /// start lease for the attempt.
     pub epoch: Epoch,
     /// Kitchen time when the attempt was opened.
     pub opened_at: Millis,
@@ -39,7 +41,7 @@ pub struct Attempt {
     pub started_at: Option<Millis>,
     /// Planned duration.
     pub typ_ms: Millis,
-    /// Watchdog: the device stops the task after this time. None for a bake, which has no watchdog.
+    /// Watchdog timeout: the device stops the task once it has run for this long. None for a bake, which has no watchdog.
     pub max_ms: Option<Millis>,
     /// True if the device starts the task automatically once its `after` condition is met.
     pub has_after: bool,
@@ -52,10 +54,10 @@ pub struct Attempt {
     /// Temperature reported at the end of the task, in tenths of a degree Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// For a bake: how long the pizza may stay in the oven afterwards. Since rules version 3.
+    /// For a bake: how long the pizza may stay in the oven after the bake ends. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
-    /// Start and end, as reported by the device. Since rules version 3.
+    /// The start and end times that the device reported. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub times: Option<Times>,
     /// True if a hold has interrupted the attempt. Since rules version 6.
@@ -63,12 +65,12 @@ pub struct Attempt {
     pub was_held: bool,
 }
 
-/// Start and end of an attempt, in kitchen time. If the device did not measure a time, the earliest possible time is used.
+/// The start and end times of an attempt, in kitchen time. If the device did not measure one of them, the earliest possible value is used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Times {
     pub began_at: Option<Millis>,
     pub ended_at: Option<Millis>,
-    /// True if one of these times was reported late and not measured by the device.
+    /// True if the start or end time is only an estimate, because the report was late and the device did not measure the time.
     pub is_estimated: bool,
 }
 
@@ -89,11 +91,12 @@ impl Attempt {
 pub enum Outcome {
     /// Completed. For an inspection, the text is the camera's verdict.
     Succeeded(String),
-    /// Started and failed, with the error code.
+    /// The attempt started but failed. Contains the error code.
     Failed(String),
-    /// Never started, with the reason: refused, expired, cancelled while waiting, or never listed in a lease.
+    /// The attempt never started. Contains the reason: refused, expired, cancelled while waiting, or never listed in a lease.
     NotStarted(String),
-    /// Ended with an unknown result. The proof is a reboot, the elapsed time or an operator's statement.
+    /// The attempt ended, but its result is unknown. The proof that it has ended is a reboot, the time that has elapsed, or a confirmation
+    /// from an operator.
     Vanished(String),
 }
 

@@ -62,8 +62,8 @@ impl Kitchen {
         }
     }
 
-    /// Handles a task for which the kitchen has no open attempt on this device. If the task has ended, the end is acknowledged.
-    /// Otherwise, the task is cancelled.
+    /// Handles a task that the device reports, but for which the kitchen has no open attempt on that device. Acknowledges the task if it
+    /// has ended, and cancels it otherwise.
     fn handle_unknown_task(&mut self, id: &DeviceId, task: &TaskReport) {
         self.accept_late_rejection(task);
         if task.state.is_over() {
@@ -73,14 +73,14 @@ impl Kitchen {
         }
     }
 
-    /// Tells the device that the end of a task has been recorded, unless that instruction is already in the outbox.
+    /// Tells the device that the kitchen has recorded the end of a task. Does nothing if the acknowledgement is already in the outbox.
     fn acknowledge(&mut self, id: &DeviceId, attempt: AttemptId) {
         if !self.outbox.contains_op(id, &Op::Acknowledge(attempt)) {
             self.instruct(id, Op::Acknowledge(attempt), self.settings().start_within_ms);
         }
     }
 
-    /// Removes acknowledgements and cancellations of tasks that the device no longer lists.
+    /// Removes pending acknowledgements and cancellations for tasks that the device no longer reports.
     fn forget_acknowledged(&mut self, id: &DeviceId, tasks: &[TaskReport]) {
         let listed = |a: &AttemptId| tasks.iter().any(|t| t.attempt == *a);
         let over = |op: &Op| match op {
@@ -95,9 +95,11 @@ impl Kitchen {
         }
     }
 
-    /// Handles an attempt that its device does not list. If the device had accepted the task, it has since forgotten it, so the
-    /// attempt has ended. If the attempt is only planned, the instruction may still be in flight. An attempt in doubt is
-    /// cancelled.
+    /// Handles an attempt that is missing from its device's report:
+    ///
+    /// - If the device had accepted the task, it must have forgotten the task since then. The attempt has therefore ended.
+    /// - If the attempt is still `Planned`, nothing is done, because the start instruction may not have arrived yet.
+    /// - If the attempt is in doubt, it is cancelled.
     fn merge_missing(&mut self, id: AttemptId) {
         let Some(attempt) = self.attempts.get(&id) else { return };
         match attempt.state {
@@ -144,8 +146,8 @@ impl Kitchen {
                 self.outbox.remove(&instruction);
                 self.heat_off_rejected(&Place { device: id.clone(), lane: *lane });
             }
-            // The device confirms the cancellation but does not list the task. This means that it had refused the task and will
-            // never start it.
+            // The device confirms the cancellation but does not list the task, so it must have refused the task earlier and will never
+            // start it.
             (Op::Cancel(attempt), CommandResult::Done) if report.tasks.iter().all(|t| t.attempt != *attempt) => {
                 self.end_attempt(*attempt, &Outcome::NotStarted("CANCELLED".to_owned()));
             }

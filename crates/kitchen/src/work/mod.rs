@@ -1,7 +1,7 @@
 //! Tracks each attempt and its instructions until the attempt is proven to have ended.
 //!
-//! `opening` begins an attempt, `merge` compares it with the reports from its device, and `outcome` ends it. `steps` then decides
-//! how the pizza continues.
+//! `opening` begins an attempt, `merge` compares it with the reports from its device, and `outcome` ends it. `steps` then decides what
+//! happens to the pizza next.
 
 pub mod attempt;
 pub(crate) mod burning;
@@ -26,7 +26,7 @@ pub use held::HELD_TOO_LONG;
 use attempt::Attempt;
 use outbox::{Instruction, Op};
 
-/// Open attempts. An attempt stays open until it is proven to have ended.
+/// The open attempts. An attempt stays open until it is proven to have ended.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Attempts {
     rows: Table<AttemptId, Attempt>,
@@ -52,7 +52,7 @@ impl Attempts {
         self.rows.values().filter(|attempt| attempt.device == *device).map(|attempt| attempt.id).collect()
     }
 
-    /// Returns the latest attempt at one step of a pizza.
+    /// Returns a pizza's latest attempt at the given job.
     pub(crate) fn latest(&self, pizza: PizzaId, job: Job) -> Option<&Attempt> {
         let task = TaskId { pizza, job };
         let all = AttemptId { task, number: 0 }..=AttemptId { task, number: u32::MAX };

@@ -11,10 +11,10 @@ use crate::vocabulary::Action;
 /// An instruction to a device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Instruction {
-    /// Index of the log entry that created the instruction, plus a sequence number.
+    /// Index of the log entry that created the instruction, paired with a sequence number.
     pub id: InstructionId,
     pub device: DeviceId,
-    /// Boot ID of the device. After a reboot, the device refuses the instruction.
+    /// Boot ID that the instruction is addressed to. If the device has rebooted since, it refuses the instruction.
     pub boot: u64,
     /// Kitchen time when the instruction was created.
     pub created_at: Millis,
@@ -32,7 +32,7 @@ pub enum Op {
     Start(Task),
     /// Cancel a task.
     Cancel(AttemptId),
-    /// Forget this task, because its end has been recorded.
+    /// Forget this task, because the kitchen has recorded its outcome.
     Acknowledge(AttemptId),
     /// Run a self-test.
     SelfTest,
@@ -40,9 +40,9 @@ pub enum Op {
     Hold,
     /// Continue after a hold.
     Resume,
-    /// Oven: switch off the heat of this slot, and end any bake that is running there. Since rules version 3.
+    /// For ovens: switch off the heat in this slot, and stop any bake in progress. Since rules version 3.
     HeatOff(Lane),
-    /// A person has emptied this lane. Since rules version 6.
+    /// Tell the device that a person has emptied this lane. Since rules version 6.
     ClearLane(Lane),
 }
 
@@ -53,7 +53,7 @@ pub struct Task {
     pub action: Action,
     pub lane: Lane,
     pub params: Params,
-    /// The task expires if the device does not start it within this time of receiving it.
+    /// Time limit for starting the task, measured from when the device receives it. After that, the task expires.
     pub start_within_ms: Millis,
     /// Watchdog: the device stops the task after this time. 0 if there is no watchdog.
     pub max_ms: Millis,
@@ -67,7 +67,7 @@ pub struct Task {
 pub enum After {
     /// For an oven: an object has been put into this slot.
     Loaded(Lane),
-    /// Delay in milliseconds, measured from when the instruction was created. Used for robots.
+    /// For a robot: a delay in milliseconds, measured from when the instruction was created.
     Ms(Millis),
 }
 
@@ -76,28 +76,28 @@ pub enum After {
 pub struct Params {
     /// Planned duration.
     pub ms: Millis,
-    /// Prep and finish: the recipe.
+    /// For a prep or finish task, the recipe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recipe: Option<String>,
-    /// Bake: the program.
+    /// For a bake, the oven program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub program: Option<String>,
-    /// Bake: how long the pizza may stay in the oven afterwards.
+    /// For a bake, how long the pizza may stay in the oven after it is done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_ms: Option<Millis>,
     /// Travel time of the belt, for a bake on a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub travel_ms: Option<Millis>,
-    /// Load, unload, discard: the oven and its slot. An unload can also name a shelf.
+    /// For a load, unload or discard task, the oven and its slot. For an unload task, this can also be a shelf slot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oven: Option<Place>,
-    /// Shelve: the shelf and its slot.
+    /// For a shelve task, the shelf and its slot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shelf: Option<Place>,
-    /// Inspect: the place to inspect.
+    /// For an inspection, the place to inspect.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub station: Option<Place>,
-    /// Inspect: the step to judge (prep, bake, finish).
+    /// For an inspection, the stage whose result is checked (prep, bake or finish).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<String>,
     /// Options, notes and recipe parameters for prep, bake, finish and inspect tasks. Since rules version 6.

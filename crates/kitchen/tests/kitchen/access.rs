@@ -68,7 +68,8 @@ fn last_permanent_admin_token_cannot_be_revoked() {
     assert_eq!(revoke(&mut line, "t3", false), Reply::Done);
     add(&mut line, token("second", Role::Admin, 4));
     assert_eq!(revoke(&mut line, "t1", false), Reply::Done);
-    // `even_last` is for kitchens whose configuration contains another admin token.
+    // With `even_last`, the last admin token can be revoked too. This is meant for kitchens that have another admin token in their
+    // configuration.
     assert_eq!(revoke(&mut line, "t4", true), Reply::Done);
     assert!(!line.kitchen().has_lasting_admin());
     line.assert_sound();

@@ -167,7 +167,7 @@ fn with_order(line: &mut Line, n: u8, act: impl Fn(&mut Line, &str)) {
     }
 }
 
-/// Requests a remake of the open pizza selected by `n`.
+/// Requests a remake of one of the open pizzas. `n` selects which one.
 fn remake(line: &mut Line, n: u8) {
     let pizzas: Vec<_> = line.kitchen().pizzas().map(|p| p.id).collect();
     if !pizzas.is_empty() {
@@ -266,7 +266,8 @@ fn judge_order(line: &Line, id: &brigade_kitchen::OrderId) -> Result<(), String>
             return Err(format!("order {id} is ready, but its pizza {pizza} was not packed exactly once"));
         }
     }
-    // Any other packed pizza of the order is surplus. A person must have been asked to remove it from the counter.
+    // A pizza on the counter is surplus if it was made for this order but no longer belongs to it. None should be left, because the kitchen
+    // asks a person to remove surplus pizzas.
     let surplus =
         line.world.counter.iter().find(|p| p.order == archived.order.number && !archived.order.pizzas.contains(p));
     match surplus {

@@ -76,7 +76,8 @@ pub struct Line {
     pub named: BTreeMap<DeviceId, BTreeMap<InstructionId, Millis>>,
     pub boots: u64,
     pub worked_at: Millis,
-    /// Simulated time stops as soon as the first open pizza reaches this state, even if the pizza would leave it immediately.
+    /// If set, simulated time stops as soon as the first open pizza reaches this state, even if the pizza would otherwise leave the state
+    /// immediately.
     pub stop_at: Option<PizzaState>,
     /// If true, the main backend responds immediately whenever the kitchen is waiting for it.
     pub backend_answers: bool,
@@ -138,7 +139,8 @@ impl Line {
         line
     }
 
-    /// Returns the kitchen for random runs: two devices of each kind. The second oven and the second robot of each kind have two lanes.
+    /// Returns the kitchen used for random runs, with two devices of each kind. The second oven, the second before-oven robot and the
+    /// second after-oven robot each have two lanes.
     pub fn mixed() -> Self {
         let mut line = Self::new(1, 1, 1, 2);
         line.install("b2", DeviceKind::BeforeOven, 2);
@@ -148,12 +150,12 @@ impl Line {
         line
     }
 
-    /// Adds a device, and records its facts.
+    /// Adds a device, and records its facts (identity and capabilities).
     pub fn install(&mut self, id: &str, kind: DeviceKind, lanes: u8) {
         self.install_device(id, kind, lanes, |_| {});
     }
 
-    /// Adds a device with one lane, after `change` has adjusted its facts.
+    /// Adds a device with one lane. `change` can adjust the device's facts before they are recorded.
     pub fn install_with(&mut self, id: &str, kind: DeviceKind, change: impl FnOnce(&mut Facts)) {
         self.install_device(id, kind, 1, change);
     }

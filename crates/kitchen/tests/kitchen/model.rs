@@ -13,7 +13,7 @@ use crate::world::{World, place};
 
 /// Duration of a lease, in milliseconds.
 pub const LEASE_MS: Millis = 3_000;
-/// Grace period for starting a task with an `after` condition once its lease has expired, in milliseconds.
+/// Grace period after a lease expires, in milliseconds. A task with an `after` condition may still start during this period.
 const ORPHAN_MS: Millis = 10_000;
 
 /// A task on the device.
@@ -39,9 +39,9 @@ pub struct Faults {
     pub off: bool,
     /// The device sends heartbeats, but does nothing else.
     pub hung: bool,
-    /// Both the mechanism and the watchdog are frozen. The device still receives instructions, but its task never makes progress.
+    /// Both the mechanism and the watchdog are frozen. The device still receives instructions, but its tasks never make progress.
     pub frozen: bool,
-    /// Number of upcoming rounds in which to drop the device's report. Heartbeats still arrive.
+    /// Number of upcoming rounds in which the device's report is dropped. Heartbeats still arrive.
     pub mute: u32,
     /// Number of upcoming tasks that will fail.
     pub fail: u32,
@@ -53,7 +53,7 @@ pub struct Faults {
     pub verdicts: (u32, &'static str),
     /// Duration of tasks, as a percentage of the planned time.
     pub slow_percent: u64,
-    /// Every report is delivered twice, followed by an older one.
+    /// Every report is delivered twice, and then an older report is delivered again.
     pub repeats: bool,
     /// The oven's sensors detect nothing, even in a full slot.
     pub blind: bool,
@@ -76,7 +76,7 @@ pub struct ModelDevice {
     pub temp_dc: Option<i32>,
     /// Start and end times that an oven reports for finished bakes.
     pub ages: Option<Ages>,
-    /// If true, the device reports the real start and end of its tasks instead.
+    /// If true, the device reports the actual start and end times of its tasks instead of `ages`.
     pub measures_times: bool,
     now: Millis,
     pub tasks: BTreeMap<AttemptId, ModelTask>,
@@ -158,7 +158,7 @@ impl ModelDevice {
         self.rev = 0;
     }
 
-    /// Receives a lease for a heartbeat that was sent at `now`.
+    /// Receives a lease that was granted in response to a heartbeat sent at `now`.
     pub fn lease(&mut self, epoch: Epoch, now: Millis, open: BTreeSet<InstructionId>) {
         if epoch >= self.fence && !self.faults.hung {
             self.fence = epoch;
@@ -268,7 +268,7 @@ impl ModelDevice {
 
     fn cancel(&mut self, attempt: AttemptId) -> CommandResult {
         match self.tasks.get_mut(&attempt) {
-            // Only a preparation can be cancelled once it has started. All other tasks run to completion.
+            // Preparation is the only task that can be cancelled after it has started. All others run to completion.
             Some(task) if !task.state.is_over() => {
                 if task.state != TaskState::Waiting && task.task.action != Action::Prep {
                     return CommandResult::RejectedUnsupported;
@@ -285,7 +285,8 @@ impl ModelDevice {
         CommandResult::Done
     }
 
-    /// Returns the oven slots that the device is reaching into. Its watchdog stops the motion even if the device hangs.
+    /// Returns the oven slots that the device is reaching into. Tasks that are past their deadline are ignored, because the watchdog stops
+    /// the motion even if the device hangs.
     pub fn reaches_into(&self, now: Millis) -> Vec<Place> {
         let moves = |t: &&ModelTask| t.state == TaskState::Running && now <= t.stops_at;
         self.tasks.values().filter(moves).filter_map(|t| t.task.params.oven.clone()).collect()
@@ -305,7 +306,8 @@ impl ModelDevice {
         self.tasks.values().filter_map(moment).min()
     }
 
-    /// Advances the device's tasks. If the device is stopped, they are delayed by `paused_ms`, the time since the last call.
+    /// Advances the device's tasks. `paused_ms` is the time since the last call. If the device is stopped, its tasks are delayed by that
+    /// amount.
     pub fn work(&mut self, now: Millis, paused_ms: Millis, world: &mut World) {
         self.now = now;
         if self.faults.off || self.faults.hung || self.faults.frozen {
@@ -487,13 +489,14 @@ impl ModelDevice {
         })
     }
 
-    /// Forgets a pizza that was removed from its lane by hand.
+    /// Forgets a pizza after a person has removed it from its lane.
     pub fn forget(&mut self, place: &Place) {
         self.names.remove(&place.lane);
     }
 }
 
-/// Returns the task for an attempt that was cancelled before its start instruction arrived. It is reported as CANCELLED and never starts.
+/// Builds a placeholder task for an attempt whose cancellation arrived before its start instruction. The task is reported as CANCELLED and
+/// never starts.
 fn cancelled(attempt: AttemptId) -> ModelTask {
     let task = Task {
         attempt,

@@ -17,7 +17,7 @@ fn config() -> Config {
     Config { cases, failure_persistence: None, max_shrink_iters: 2_000, ..Config::default() }
 }
 
-/// Strings that must appear in the traces, one per kind of event. A missing string means that the random runs do not cover that event.
+/// Strings that must appear in the traces, one per kind of event. If a string never appears, the random runs do not cover that event.
 const MUST_OCCUR: [&str; 21] = [
     "AttemptUnknown",
     "NEVER_NAMED",

@@ -1,4 +1,4 @@
-//! Tests restoring a kitchen with a new incarnation. The open orders must restart with new numbers, and the invariants must hold.
+//! Tests restoring a kitchen under a new incarnation number. Open orders must restart with new order numbers, and the invariants must hold.
 
 use brigade_kitchen::{Kitchen, OrderStatus, PizzaState, invariants};
 

@@ -26,13 +26,13 @@ pub enum Action {
     Open { device: u8 },
     /// A deposed leader opens an attempt locally, but the entry is never committed. Only possible if the `commit_first` guard is disabled.
     OpenAlone { node: u8, device: u8 },
-    /// `request_cancel`: the attempt is overdue or no longer wanted.
+    /// Mirrors `request_cancel`: the attempt is overdue or no longer needed.
     RequestCancel { attempt: usize },
     /// A heartbeat passes the quorum-lease check.
     Admit { node: u8, device: u8 },
-    /// The controller resumes after the quorum-lease check and responds to the heartbeat.
+    /// The controller responds to a heartbeat that has passed the quorum-lease check, possibly after a pause.
     Answer { node: u8, device: u8 },
-    /// `judge_one`: the leader considers the device LOST, proposes `JudgeDevice`, and sends it no more leases.
+    /// Mirrors `judge_liveness`: the leader considers the device LOST, proposes `JudgeDevice`, and stops sending leases to the device.
     Judge { device: u8 },
     /// `JudgeDevice` is applied.
     JudgeDevice { device: u8 },
@@ -40,7 +40,7 @@ pub enum Action {
     ProposeDeadlines { device: u8 },
     /// `DeadlinesDue` is applied: the device is now considered stuck.
     DeadlinesDue { device: u8 },
-    /// An attempt is proven to have ended, because enough time has passed.
+    /// Enough time has passed to prove that an attempt has ended.
     Prove,
     /// A report is recorded in the log.
     RecordReport(Report),
@@ -87,7 +87,7 @@ impl Model for Protocol {
         (state != *before).then_some(state)
     }
 
-    /// Returns false once the last attempt has ended, because nothing new can follow.
+    /// Returns false once the last attempt has ended, because nothing new can happen after that.
     fn within_boundary(&self, state: &State) -> bool {
         state.devices.iter().all(|device| !device.tasks[ATTEMPTS - 1].state.is_over())
     }
@@ -101,7 +101,8 @@ impl Protocol {
     fn add_log_actions(&self, state: &State, actions: &mut Vec<Action>) {
         let kitchen = &state.kitchen;
         actions.extend(kitchen.openings().map(|device| Action::Open { device }));
-        // Only the start of the last attempt matters. Everything that can happen after a start is already covered by the first attempt.
+        // Once the last attempt is open, the only question is whether it starts. There is no need to explore what happens after that,
+        // because the same cases are already explored for the first attempt.
         let Some(first) = kitchen.attempts[0].filter(|_| kitchen.attempts[ATTEMPTS - 1].is_none()) else { return };
         if kitchen.epoch < self.bounds.tenures && (!first.is_over() || !self.guards.commit_first) {
             actions.push(Action::TakeCharge);
@@ -114,7 +115,7 @@ impl Protocol {
             match (state.leader().judged[d], state.leader().overdue[d]) {
                 (Some(_), _) => actions.push(Action::JudgeDevice { device }),
                 (None, Some(_)) => actions.push(Action::DeadlinesDue { device }),
-                // Losing an idle device does not affect any property.
+                // Skip idle devices, because the loss of an idle device does not affect any checked property.
                 (None, None) if works && !kitchen.devices[d].is_lost => {
                     actions.extend([Action::Judge { device }, Action::ProposeDeadlines { device }]);
                 }
@@ -156,7 +157,8 @@ impl Protocol {
                 _ => {}
             }
         }
-        // Skip devices with no messages or tasks. A reboot or a higher epoch can be deferred without changing its effect.
+        // Don't explore reboots or new epochs for a device that has no pending messages or open tasks. These events have the same effect if
+        // they happen later, so nothing is missed.
         let is_addressed = state.bus.iter().any(|m| m.is_for(device)) || robot.tasks.iter().any(|t| t.is_open());
         if is_addressed {
             let may_reboot =

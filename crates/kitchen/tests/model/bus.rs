@@ -1,5 +1,6 @@
-//! The message bus, as an unordered set of all messages that have been sent. A lost message is never received, a delayed one is received
-//! late, and a duplicated one is received again. If a controller pauses between deciding and sending, the effect is the same as a delay.
+//! The message bus, modelled as an unordered set of all messages sent so far. A message in the set may be received late, more than once, or
+//! not at all. This models delay, duplication and loss. If a controller pauses between deciding to send a message and sending it, the
+//! effect is the same as a delay on the bus.
 
 use super::device::TaskState;
 use super::guards::Bounds;
@@ -32,7 +33,7 @@ pub enum Op {
     Cancel,
 }
 
-/// The response to a heartbeat. The heartbeat is identified by its age.
+/// The response to a heartbeat. In the model, heartbeats are identified by their age, so `sent` is the age of the heartbeat being answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Lease {
     pub device: u8,
@@ -85,8 +86,8 @@ impl Bus {
 }
 
 impl State {
-    /// Sends all instructions in the controllers' outboxes. A controller may send them at any time, but sending an instruction late has the
-    /// same effect as a delay on the bus.
+    /// Sends all instructions in the controllers' outboxes immediately. A real controller may send them later, but that has the same effect
+    /// as a delay on the bus.
     pub fn dispatch(&mut self) {
         for node in BOTH {
             let controller = self.controllers[usize::from(node)];

@@ -9,9 +9,10 @@ use super::state::{ATTEMPTS, Span};
 pub struct Controller {
     /// Epoch of the controller's tenure, or 0 while it is a follower.
     pub epoch: u8,
-    /// Stale view of the kitchen, frozen when the controller was replaced. None while it is in charge and reads the log directly.
+    /// Stale view of the kitchen, frozen when the controller was replaced. None while the controller is in charge, because it then reads
+    /// the log directly.
     pub view: Option<Kitchen>,
-    /// How long ago another node was elected, if this controller's quorum lease may still be valid.
+    /// Time since another node was elected. Set only while this controller's quorum lease may still be valid.
     pub replaced: Option<Span>,
     /// For each device, the age of a heartbeat that has passed the quorum-lease check but has not been answered yet. This models a pause
     /// between the check and the response.
@@ -20,7 +21,8 @@ pub struct Controller {
     pub named: [Option<Span>; ATTEMPTS],
     /// Devices that receive no leases.
     pub withheld: [bool; 2],
-    /// Pending `JudgeDevice` proposal for each device, with a snapshot of `named` taken when it was proposed.
+    /// For each device, the pending `JudgeDevice` proposal, if any. It is stored as a copy of the `named` field, taken when the proposal
+    /// was made.
     pub judged: [Option<[Option<Span>; ATTEMPTS]>; 2],
     /// Age of the pending `DeadlinesDue` proposal for each device.
     pub overdue: [Option<Span>; 2],
@@ -32,15 +34,15 @@ impl Controller {
         *self = Self { epoch, ..Self::default() };
     }
 
-    /// Handles the election of another node. Proposals from this controller that have not been applied yet are rejected.
+    /// Handles the election of another node. Any of this controller's proposals that have not yet been applied are rejected.
     pub fn replaced(&mut self, kitchen: &Kitchen) {
         self.view = Some(kitchen.as_seen_by_former_leader());
         self.replaced = Some(0);
         (self.judged, self.overdue, self.named) = ([None; 2], [None; 2], [None; ATTEMPTS]);
     }
 
-    /// Advances time by one unit. Heartbeats that can no longer be answered in time are dropped. A former leader whose quorum lease has
-    /// ended is reset, because it can't send anything new.
+    /// Advances time by one unit. Heartbeats that can no longer be answered in time are dropped. A former leader is reset once its quorum
+    /// lease has expired, because it can no longer send anything new.
     pub fn tick(&mut self, guards: &Guards, bounds: &Bounds) {
         let age = |span: &mut Option<Span>| *span = span.map(|s| (s + 1).min(bounds.proof(guards)));
         let judged = self.judged.iter_mut().flatten().flatten();
@@ -58,14 +60,14 @@ impl Controller {
         self.view.as_ref().unwrap_or(kitchen)
     }
 
-    /// Mirrors `QuorumLease::holds`. The lease can outlast another node's election by up to the maximum election timeout.
+    /// Mirrors `QuorumLease::holds`. After another node is elected, the lease can remain valid for up to the maximum election timeout.
     pub fn quorum_holds(&self, guards: &Guards, bounds: &Bounds) -> bool {
         let lasts = self.replaced.is_none_or(|ago| ago <= bounds.margin);
         self.epoch > 0 && (lasts || !guards.quorum_lease)
     }
 
-    /// `lease::answer`: returns the attempts that this device is allowed to start now, as a bitmask. Returns None if the device must not
-    /// receive a lease.
+    /// Mirrors `lease::answer`: returns the attempts that this device is allowed to start now, as a bitmask. Returns None if the device
+    /// must not receive a lease.
     pub fn names(&mut self, device: u8, boot: u8, kitchen: &Kitchen, guards: &Guards) -> Option<u8> {
         let view = *self.sees(kitchen);
         let d = usize::from(device);
@@ -77,14 +79,14 @@ impl Controller {
         for (n, attempt) in view.attempts.iter().enumerate().filter_map(|(n, a)| Some((n, a.as_ref()?))) {
             if attempt.device == device && attempt.boot == boot && attempt.is_in_outbox() && !is_overdue {
                 open |= 1 << n;
-                // Only the controller in charge needs to remember the attempts that its leases have listed.
+                // Only the controller in charge needs to remember which attempts it has listed in leases.
                 self.named[n] = (guards.names_remembered && self.view.is_none()).then_some(0);
             }
         }
         Some(open)
     }
 
-    /// Records that the device has reported again. It receives leases again unless a `JudgeDevice` for it is still waiting to be applied.
+    /// Records that the device is reporting again. Leases resume unless a `JudgeDevice` proposal for the device is still pending.
     pub fn heard(&mut self, device: usize) {
         self.withheld[device] &= self.judged[device].is_some();
     }

@@ -9,7 +9,7 @@ use super::kitchen::Kitchen;
 use super::state::{ATTEMPTS, Span, State};
 
 impl State {
-    /// Clears data that matters only while the outcome of the first attempt is undecided.
+    /// Once the outcome of the first attempt is known, clears the data that is no longer needed.
     pub fn forget_decided_data(&mut self, guards: &Guards, bounds: &Bounds) {
         let first = self.kitchen.attempts[0];
         let is_over = first.is_some_and(|a| a.is_over());
@@ -21,8 +21,8 @@ impl State {
             leader.named[0] = None;
             (leader.judged, leader.overdue, leader.withheld) = ([None; 2], [None; 2], [false; 2]);
         }
-        // The proof deadline is measured from the last lease that listed the attempt. That lease was granted during this tenure, so the
-        // start of the tenure no longer matters.
+        // The time at which the first attempt is proven to have ended is calculated from the last lease that listed the attempt. If that
+        // lease was granted during this tenure, the tenure's start time no longer matters.
         let is_named = leader.named[0].is_some();
         if is_over || is_named {
             self.kitchen.since = Span::MAX;
@@ -60,8 +60,9 @@ impl State {
 
 impl Cmd {
     fn matters(&self, device: &Device, guards: &Guards) -> bool {
-        // Keep instructions with a different boot ID, because a reachability property needs them. Other no-op instructions can be dropped,
-        // since devices have other ways to learn the epoch.
+        // Keep instructions addressed to a different boot ID, because a reachability property checks for them. Drop any other instruction
+        // that would have no effect on a task. Such an instruction could still tell the device about a new epoch, but dropping it is safe
+        // because the device can learn the epoch in other ways.
         let is_for_it = self.boot == device.boot || !guards.boot_check;
         let is_new = match (self.op, device.tasks[self.attempt].state) {
             (_, TaskState::Missing) | (Op::Cancel, TaskState::Waiting | TaskState::Running) => true,
@@ -82,8 +83,8 @@ impl Lease {
 }
 
 impl Report {
-    /// Returns true if the report can still change the kitchen. Reports have no effect once the last attempt has been opened, because only
-    /// the start of that attempt matters.
+    /// Returns true if the report can still change the kitchen's state. Reports have no effect once the last attempt has been opened,
+    /// because the only event that still matters is the start of that attempt.
     fn matters(&self, kitchen: &Kitchen) -> bool {
         let known = kitchen.devices[usize::from(self.device)];
         let is_news = self.boot > known.boot || (self.boot == known.boot && self.rev >= known.rev);

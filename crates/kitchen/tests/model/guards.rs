@@ -12,20 +12,22 @@ pub struct Guards {
     pub boot_check: bool,
     /// A device starts a task only if it is listed in a valid lease (`Tasks::may_start`).
     pub start_lease: bool,
-    /// A device measures the duration of a lease from when it sent the heartbeat, not from when the lease arrived (`Pulse::answered`).
+    /// A device counts a lease's duration from the time it sent the heartbeat, not from the time the lease arrived (`Pulse::answered`).
     pub lease_from_sending: bool,
-    /// A controller answers heartbeats only while its quorum lease holds (`serve::answer_beat`).
+    /// A controller answers heartbeats only while its quorum lease is valid (`serve::answer_beat`).
     pub quorum_lease: bool,
-    /// A controller remembers which attempts its leases have listed (`lease::answer`). Proofs (c) and (d) in `Outcome` rely on this.
+    /// A controller remembers which attempts it has listed in leases (`lease::answer`). `Outcome::NeverNamed` and `Outcome::ByTime` rely on
+    /// this record.
     pub names_remembered: bool,
     /// A device that is considered lost receives no lease until it is live again (`Memory::withheld`).
     pub withheld: bool,
-    /// Leases do not list overdue attempts (`lease::answer`), because the proof deadline is measured from the entry that marks them as
-    /// overdue.
+    /// Leases do not list overdue attempts (`lease::answer`). The wait that proves that an attempt has ended starts at the entry that marks
+    /// the attempt as overdue. A lease granted after that entry must therefore not allow the attempt to start.
     pub overdue_unnamed: bool,
-    /// Attempts on a lost device stay UNKNOWN until there is proof that they have ended (`Kitchen::doubt`).
+    /// Attempts on a lost device stay UNKNOWN until there is proof that they have ended (`Kitchen::mark_attempt_unknown`).
     pub proof: bool,
-    /// Attempts from a former tenure are treated as if leases had listed them until the end of that tenure (`Kitchen::doubt_attempts`).
+    /// If an attempt dates from a previous tenure, the kitchen assumes the worst case: that the attempt was listed in a lease granted at
+    /// the very end of that tenure (`Kitchen::mark_attempts_unknown`).
     pub former_names: bool,
     /// The proof deadline includes a safety margin (`Kitchen::proof_by_time`).
     pub margin: bool,
@@ -80,7 +82,8 @@ impl Bounds {
         self.lease + self.max + margin + orphan
     }
 
-    /// Returns how long a lease remains valid for starting a task, measured from the corresponding heartbeat.
+    /// Returns the length of the period in which a lease allows a task to start. The period begins with the heartbeat that requested the
+    /// lease.
     pub fn start(&self) -> Span {
         self.lease + self.orphan
     }

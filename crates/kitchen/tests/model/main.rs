@@ -1,8 +1,8 @@
 //! A small model of dispatch, epochs, leases, proofs and reassignment. The tests check every reachable state.
 //!
-//! It consists of two controllers that take turns in charge, their shared log, two robots, and one step of one pizza. The bus loses,
-//! duplicates, delays and reorders messages without limit, and a controller can pause anywhere. Names in the model match those in the code
-//! that it mirrors: crates/controller/src/leader/{lease,dispatch,serve,monitor}.rs,
+//! The model consists of two controllers that take turns being in charge, their shared log, two robots, and one step of one pizza. The bus
+//! can lose, duplicate, delay and reorder any number of messages, and a controller can pause at any point. Names in the model match those
+//! in the code that it mirrors: crates/controller/src/leader/{lease,dispatch,serve,monitor}.rs,
 //! crates/kitchen/src/{devices/liveness,work/doubt,work/merge,work/opening}.rs and crates/device/src/session/.
 //!
 //! See docs/develop/testing.md for the timing assumptions and limitations. The model does not run the real code.

@@ -10,7 +10,7 @@ use super::kitchen::Kitchen;
 /// States store ages instead of absolute times, and each age is capped once it no longer matters. This keeps the state space finite.
 pub type Span = u8;
 
-/// Number of attempts at the step. They are numbered from 0.
+/// Number of attempts at the model's only step. Attempts are numbered from 0.
 pub const ATTEMPTS: usize = 2;
 
 /// Indexes of the two controllers, and of the two devices.
@@ -19,22 +19,22 @@ pub const BOTH: [u8; 2] = [0, 1];
 /// A state of the whole model.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct State {
-    /// Decisions in the log.
+    /// Decisions recorded in the log.
     pub kitchen: Kitchen,
     pub controllers: [Controller; 2],
     pub devices: [Device; 2],
     /// In-flight messages that can still have an effect.
     pub bus: Bus,
-    /// Physical events that the properties check.
+    /// The record of physical events, which is used to check the properties.
     pub record: Record,
 }
 
-/// Events that the properties check. No part of the protocol reads them.
+/// A record of events, used only to check the properties. No part of the protocol reads it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Record {
     /// Number of times each attempt was started, across all devices.
     pub starts: [u8; ATTEMPTS],
-    /// A device started a task under a lower epoch than the highest it had seen.
+    /// True if a device started a task whose epoch was lower than the highest epoch that the device had seen.
     pub below_fence: bool,
     /// A device started a task without a valid lease.
     pub unleased: bool,

@@ -37,8 +37,8 @@ impl Acceptor {
         Self::of(builder.with_no_client_auth().with_cert_resolver(identity), HTTP)
     }
 
-    /// Creates an acceptor for a broker. Clients need no certificate, because devices and controllers authenticate with a key. ALPN is off,
-    /// as in mosquitto, because a device that offers an unknown protocol would otherwise be rejected.
+    /// Creates an acceptor for a broker. Clients need no certificate, because devices and controllers authenticate with a key. ALPN is
+    /// disabled, as it is in mosquitto. With ALPN enabled, a device that offers an unknown protocol would be rejected.
     pub fn for_mqtt(identity: Arc<Identity>) -> Self {
         let builder = ServerConfig::builder_with_provider(provider());
         let builder = builder.with_safe_default_protocol_versions().expect("ring supports TLS 1.2 and 1.3");
@@ -54,8 +54,8 @@ impl Acceptor {
         let builder = builder.with_protocol_versions(&[&rustls::version::TLS13]).expect("ring supports TLS 1.3");
         let mut config = builder.with_client_cert_verifier(verifier).with_cert_resolver(identity);
         config.alpn_protocols = checks.list_protocols();
-        // Disable session resumption. A resumed session reuses the old certificates, which would lock out a replica that has replaced
-        // its revoked certificate.
+        // Disable session resumption, because a resumed session reuses the certificates from the original handshake. A replica whose
+        // certificate was revoked would then keep being rejected, even after it had installed a new one.
         config.send_tls13_tickets = 0;
         Ok(Self { tls: TlsAcceptor::from(Arc::new(config)), checks: Some(checks) })
     }
@@ -69,7 +69,7 @@ impl Acceptor {
     pub async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
         let stream = self.tls.accept(stream).await?;
         match &self.checks {
-            // The box keeps this future small for the API's many connections.
+            // Boxing keeps this future small, which matters because the API has many connections.
             Some(checks) => Box::pin(checks.admit_peer(stream.into())).await,
             None => Ok(Stream::new(stream)),
         }

@@ -18,9 +18,9 @@ use crate::files;
 
 use super::Error;
 
-/// Validity of a CA certificate, in days.
+/// Validity period of a CA certificate, in days.
 pub const AUTHORITY_DAYS: i64 = 3_650;
-/// Validity of leaf certificates, in days. This is the maximum that all browsers accept.
+/// Validity period of leaf certificates, in days. This is the longest period that is accepted by all browsers.
 pub const CERTIFICATE_DAYS: i64 = 825;
 /// How far to backdate new certificates, so that machines whose clocks are behind accept them immediately.
 const BACKDATED_BY: Duration = Duration::hours(1);
@@ -68,7 +68,8 @@ impl Authority {
         &self.certificate
     }
 
-    /// Creates a key and a certificate for the host names and IP addresses in `names`, and writes both files.
+    /// Creates a private key and a certificate, and writes both files. The certificate is valid for the host names and IP addresses in
+    /// `names`.
     pub fn issue(&self, owner: &str, names: &[String], certificate: &Path, key: &Path) -> Result<(), Error> {
         let pair = KeyPair::generate().map_err(make)?;
         let mut params = CertificateParams::new(names).map_err(make)?;
@@ -78,13 +79,13 @@ impl Authority {
         params.use_authority_key_identifier_extension = true;
         valid_for(&mut params, CERTIFICATE_DAYS);
         let signed = params.signed_by(&pair, &self.issuer).map_err(make)?;
-        // Write the key first. A process that reads the files before the certificate has been written sees that they don't match, and keeps
-        // using its old certificate.
+        // Write the key first. If a process reloads the files before the certificate has been written, it sees that they don't match, and
+        // keeps using its old certificate.
         write_secret(key, &pair.serialize_pem())?;
         write(certificate, &signed.pem())
     }
 
-    /// Returns a revocation list in PEM format. `serials` must include all earlier revocations.
+    /// Returns a revocation list in PEM format. `serials` must also include the serial numbers of all previously revoked certificates.
     pub fn sign_revocations(&self, serials: &BTreeSet<Vec<u8>>) -> Result<String, Error> {
         let now = OffsetDateTime::now_utc();
         let revoke = |serial: &Vec<u8>| RevokedCertParams {
@@ -96,7 +97,7 @@ impl Authority {
         let list = CertificateRevocationListParams {
             this_update: now,
             next_update: now + Duration::days(AUTHORITY_DAYS),
-            // The list only grows, so its length serves as its version.
+            // The list only ever grows, so its length can serve as the version number.
             crl_number: SerialNumber::from(serials.len() as u64),
             issuing_distribution_point: None,
             revoked_certs: serials.iter().map(revoke).collect(),

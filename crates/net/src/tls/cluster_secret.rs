@@ -1,4 +1,4 @@
-//! The cluster secret: a second credential for replicas, so that a stolen certificate gives no access to the log.
+//! The cluster secret: a second credential for replicas, so that a stolen certificate is not enough to access the log.
 //!
 //! The secret is never sent. Immediately after the TLS handshake, each side sends a proof: an HMAC-SHA256 over its role and the channel
 //! binding (RFC 9266). A proof therefore can't be replayed on another connection or reflected back to its sender.
@@ -23,7 +23,7 @@ const BINDING_LABEL: &[u8] = b"EXPORTER-Channel-Binding";
 #[derive(Clone)]
 pub struct ClusterSecret {
     key: Hmac<Sha256>,
-    /// Whether peers without this secret are accepted, while the secret is being introduced or replaced.
+    /// True if peers without this secret are accepted. Used while the secret is being introduced or rotated.
     pub(super) is_optional: bool,
 }
 

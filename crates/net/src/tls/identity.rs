@@ -1,4 +1,4 @@
-//! A certificate with its private key, presented on every new connection and reloaded when its files change.
+//! A certificate and its private key. The certificate is presented on every new connection. Both are reloaded when their files change.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -50,7 +50,8 @@ impl Identity {
     }
 
     /// Reloads the files if they have changed, and returns true if they were reloaded. If the certificate and the key don't match, returns
-    /// an error and keeps the old certificate. This happens if only one of the files has been written so far, so the next call tries again.
+    /// an error and keeps the old certificate. A mismatch can mean that only one of the files has been replaced so far, so the next call
+    /// tries again.
     pub fn refresh(&self) -> Result<bool, Error> {
         let seen = modified_times(&self.cert, &self.key);
         if seen == self.loaded.read().expect("no thread panics while holding this lock").seen {

@@ -1,4 +1,4 @@
-//! Checks another replica after the TLS handshake, before any request is sent or read. `Acceptor` and `Dialer` run the same checks.
+//! Checks a peer replica after the TLS handshake, before any request is sent or read. `Acceptor` and `Dialer` run the same checks.
 
 use std::io;
 use std::sync::Arc;
@@ -12,13 +12,13 @@ use crate::clock::boottime_ms;
 use super::authority::Summary;
 use super::{ClusterSecret, Revocations, Stream};
 
-/// ALPN protocol for HTTP/1.1 that is preceded by proofs of the cluster secret.
+/// ALPN protocol for HTTP/1.1 connections on which both sides first prove that they know the cluster secret.
 const WITH_PROOFS: &[u8] = b"brigade-peer/1";
 
 /// Minimum interval between warnings. A rejected replica reconnects many times per second.
 const WARN_EVERY_MS: u64 = 60_000;
 
-/// The conditions that a replica must meet in addition to having a certificate.
+/// The conditions that a replica must meet, other than presenting a certificate.
 #[derive(Debug)]
 pub(super) struct PeerChecks {
     revocations: Arc<Revocations>,
@@ -36,7 +36,7 @@ impl PeerChecks {
         self.secret.iter().map(|_| WITH_PROOFS.to_vec()).chain([b"http/1.1".to_vec()]).collect()
     }
 
-    /// Checks the peer. The returned stream fails as soon as the peer's certificate is revoked.
+    /// Runs the checks on a newly connected replica. I/O on the returned stream fails as soon as that replica's certificate is revoked.
     pub async fn admit_peer(&self, mut stream: TlsStream<TcpStream>) -> io::Result<Stream> {
         let (_, session) = stream.get_ref();
         let has_proof = session.alpn_protocol() == Some(WITH_PROOFS);

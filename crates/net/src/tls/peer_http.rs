@@ -22,7 +22,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 /// Time after which an unused connection is closed. Must be shorter than the server's idle timeout.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Interval between TCP keepalive probes. They end a long-lived request to a machine that has vanished.
+/// Interval between TCP keepalive probes. The probes detect when a peer is unreachable, so that long-running requests to that peer fail
+/// instead of hanging.
 const KEEPALIVE: Duration = Duration::from_secs(15);
 
 /// A client with a pool of connections. Clones share the pool.

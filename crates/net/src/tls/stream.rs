@@ -7,7 +7,7 @@ use std::task::{Context, Poll};
 use hyper_util::client::legacy::connect::{Connected, Connection};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// A connection that is closed if the certificate of its peer is revoked.
+/// A connection that is closed if the peer's certificate is revoked.
 pub struct Stream {
     /// None once the peer's certificate has been revoked.
     transport: Option<Pin<Box<dyn Transport>>>,
@@ -30,7 +30,8 @@ impl Stream {
         Self { transport: Some(Box::pin(transport)), revoked: Box::pin(revoked) }
     }
 
-    /// Returns the transport unless the certificate is revoked. A later revocation wakes the task, even if the connection is idle.
+    /// Returns the transport, or an error if the peer's certificate has been revoked. Also registers the task to be woken if the
+    /// certificate is revoked later, even if the connection is idle.
     fn check_transport(&mut self, cx: &mut Context<'_>) -> io::Result<Pin<&mut (dyn Transport + 'static)>> {
         if self.transport.is_some() && self.revoked.as_mut().poll(cx).is_ready() {
             self.transport = None;

@@ -32,7 +32,7 @@ fn summary_shows_owner_issuer_names_and_expiry() {
     let summary = Summary::read(&site.path("cert.pem")).unwrap();
     assert_eq!((summary.subject.as_str(), summary.issuer.as_str()), ("CN=someone", "CN=test"));
     assert_eq!(summary.names, ["localhost", "127.0.0.1", "fd00::1"]);
-    // `days_left` rounds down to whole days, so the result may already be one day less.
+    // `days_left` rounds down to whole days, so even a new certificate may show one day less than its validity period.
     assert!((CERTIFICATE_DAYS - 1..=CERTIFICATE_DAYS).contains(&summary.days_left()));
 }
 

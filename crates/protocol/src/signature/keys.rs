@@ -11,12 +11,12 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone)]
 pub struct SigningKey(Arc<Ed25519KeyPair>);
 
-/// The key with which devices verify signatures.
+/// The public key that devices use to verify signatures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct PublicKey([u8; 32]);
 
-/// The text is not a key.
+/// Error returned when a string is not a valid key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a key must have 64 lowercase hex digits, as written by `brigade ctl devices enrol`")]
 pub struct InvalidKey;

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-/// Number of bytes written between two syncs.
+/// Number of bytes written between syncs.
 const SYNC_EVERY: u64 = 8 << 20;
 
 /// A backup file that is being written.

@@ -1,11 +1,12 @@
-//! Restores a kitchen from a backup as a new cluster. The first replica starts with the state from the backup, the
-//! others with empty directories.
+//! Restores a kitchen from a backup as a new cluster. The first replica starts with the state from the backup, and the others start with
+//! empty directories.
 //!
-//! The restored kitchen does not know what happened after the backup, but devices and clients do, so IDs from that time
-//! must not be reused. Orders, pizzas and instructions are numbered by log index. The new log therefore continues far
-//! above any index that may have been used, and `kitchen::restored` renumbers everything that is still open. A higher
-//! incarnation makes devices obey the new cluster. A new lineage makes the new cluster reject data directories from
-//! before the restore.
+//! The restored kitchen has no record of what happened after the backup, but devices and clients still remember it. IDs issued after the
+//! backup must therefore not be reused. Orders, pizzas and instructions are numbered by log index, so the new log starts far above any
+//! index that may have been used. `kitchen::restored` renumbers everything that is still open.
+//!
+//! The incarnation is increased so that devices obey the new cluster. The cluster also gets a new lineage (an ID for this restore), which
+//! it uses to reject data directories that predate the restore.
 
 use std::fs::{self, File};
 use std::io;
@@ -27,11 +28,13 @@ use super::super::store::{ARCHIVE, STATE, Store, key};
 use super::super::types::{LogId, StoredMembership, Vote};
 use super::{Error, Summary, verify};
 
-/// Upper bound on log entries per second, averaged since `OLDEST_S`. No disk can commit faster.
+/// Upper bound on the average number of log entries per second since `OLDEST_S`. No kitchen can sustain this rate for years. This rate
+/// multiplied by the time since `OLDEST_S` is therefore higher than any log index used so far.
 const INDICES_PER_SECOND: u64 = 1_000;
 /// 2023-11-14, in seconds since 1970. No kitchen existed before this date.
 const OLDEST_S: u64 = 1_700_000_000;
-/// Minimum distance between the backup's last index and the first index of the new log, in case the clock is wrong.
+/// Minimum gap between the backup's last index and the first index of the new log. The new index is normally derived from the wall clock,
+/// so this is a safeguard in case the clock is wrong.
 const INDICES_AHEAD: u64 = 1_000_000;
 const BATCH_BYTES_MAX: usize = 1 << 20;
 
@@ -48,9 +51,8 @@ pub struct Restored {
     pub lineage: String,
 }
 
-/// Verifies a backup, and creates the data directory given in `options` from it. The directory must be empty or
-/// missing. After an interrupted restore, the replica refuses to start until the directory has been emptied and the
-/// backup restored again.
+/// Verifies a backup, and restores it into the data directory specified in `options`. If the directory exists, it must be empty. After an
+/// interrupted restore, the replica refuses to start until the directory has been emptied and the backup restored again.
 pub fn restore(from: &Path, options: &Options, incarnation: Option<u32>) -> Result<Restored, Error> {
     let first = options.peers.keys().next().copied().unwrap_or(options.node_id);
     if first != options.node_id {
@@ -92,7 +94,7 @@ fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<()> {
     let db = dir.join("db");
     let store = Store::open(&db, true, Fatal::default())?;
     let mut reader = SnapshotReader::open(File::open(from)?)?;
-    // The vote's term is higher than any in the backup, so that leaders from before the restore are ignored.
+    // Store a vote whose term is higher than any term in the backup, so that leaders from before the restore are ignored.
     let old = reader.meta.last_log_id.map_or(Vote::new(0, options.node_id).leader_id, |id| id.leader_id);
     let vote = Vote::new(old.term + 1, options.node_id);
     let last = LogId::new(old, restored.index);
@@ -136,7 +138,8 @@ fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<()> {
     IdentityFile::create(dir, identity)
 }
 
-/// Changes the owner of all files to `owner`, because the restore may run as root and the replica as another user.
+/// Recursively changes the ownership of the files under `path` to match `owner`. This is needed because the restore may run as root, while
+/// the replica runs as another user.
 fn change_owner(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
     use std::os::unix::fs::{MetadataExt, chown};
     for entry in fs::read_dir(path)? {

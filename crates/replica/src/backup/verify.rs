@@ -60,14 +60,14 @@ fn read(mut reader: SnapshotReader) -> io::Result<(Rows, Archive)> {
     Ok((state, archive))
 }
 
-/// Row counts of the archive. The rows themselves are not kept in memory.
+/// Number of rows of each kind in the archive. The rows themselves are not kept in memory.
 #[derive(Default)]
 struct Archive {
     orders: u64,
     numbers: u64,
     records: u64,
     audited: u64,
-    /// Number and hash of the last food-safety record.
+    /// Sequence number and hash of the last food-safety record.
     last_record: Option<(u64, String)>,
 }
 

@@ -1,4 +1,4 @@
-//! All addresses that this replica knows for the members, and the order in which it tries them. This module does no I/O.
+//! Tracks all known addresses of the cluster members, and the order in which this replica tries those addresses. This module does no I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,9 +10,9 @@ use super::{Greeting, Peer, Round};
 pub(super) struct AddressBook {
     /// The addresses at which each member last responded.
     pub routes: BTreeMap<NodeId, Peer>,
-    /// Addresses from `ctl cluster address`.
+    /// Addresses that an operator has supplied with `ctl cluster address`.
     pub hints: BTreeMap<NodeId, Peer>,
-    /// The latest greeting received as a request from each member.
+    /// The latest greeting request received from each member.
     pub requests: BTreeMap<NodeId, Greeting>,
     /// The latest response from each member.
     responses: BTreeMap<NodeId, Greeting>,
@@ -20,8 +20,9 @@ pub(super) struct AddressBook {
 }
 
 impl AddressBook {
-    /// Lists a member's possible addresses in order of preference: first from its own configuration, then from the membership. Other
-    /// addresses are tried only if both fail, so an outdated file on another machine can't override a working address.
+    /// Lists a member's possible addresses in order of preference. The address in the member's own configuration comes first, followed by
+    /// the one recorded in the membership. Other addresses are tried only if both fail. This prevents another machine's outdated
+    /// configuration file from overriding a working address.
     pub fn list_candidates(&self, node: NodeId, recorded: &Peer, configured_here: Option<Peer>) -> Vec<Peer> {
         let [confirmed, announced] = [&self.responses, &self.requests].map(|all| all.get(&node)?.configured.as_ref());
         let (hint, route) = (self.hints.get(&node), self.routes.get(&node));
@@ -32,7 +33,8 @@ impl AddressBook {
         known.into_iter().chain(reported).flatten().filter(|at| seen.insert(at.peer.clone())).cloned().collect()
     }
 
-    /// Records that a member has responded at `at`. Returns its addresses, including any change to its API address.
+    /// Records that a member has responded at the address `at`. Returns `at`, updated with the member's new API address if the response
+    /// contains one.
     pub fn set_route(&mut self, node: NodeId, at: Peer, response: Greeting) -> Peer {
         let route = response.configured.clone().filter(|own| own.peer == at.peer).unwrap_or(at);
         self.routes.insert(node, route.clone());
@@ -49,7 +51,8 @@ impl AddressBook {
         self.responses.retain(|id, _| is_member(id));
     }
 
-    /// Returns the addresses at which the responding members reach `own`, if they agree.
+    /// Returns the addresses that the other members use to reach this node, whose ID is `own`. Returns None unless all responding members
+    /// report the same addresses.
     pub fn find_own_addresses(&self, own: NodeId) -> Option<Peer> {
         let rounds = self.round.reached.keys().filter_map(|id| Some(&self.responses.get(id)?.round));
         let current = rounds.filter(|round| round.membership == self.round.membership);

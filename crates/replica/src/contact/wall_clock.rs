@@ -1,15 +1,16 @@
-//! Detects a wrong wall clock. Cooking does not depend on it, but food-safety and audit records do. The result is only ever a warning.
+//! Detects an incorrect wall clock. Cooking does not depend on the wall clock, but food-safety and audit records do. An incorrect clock
+//! only ever causes a warning.
 
 use std::ops::Range;
 
 /// Largest accepted difference between two clocks.
 const TOLERANCE_MS: u64 = 60_000;
-/// The years 2025 to 2079. A clock with an empty battery usually starts outside of them.
+/// The years 2025 to 2079. A clock with a dead battery usually starts outside this range.
 const PLAUSIBLE_MS: Range<u64> = 1_735_689_600_000..3_471_292_800_000;
 /// Longest plausible downtime: one year.
 const DOWNTIME_MS_MAX: u64 = 365 * 86_400_000;
-/// How long to warn about a clock jump. The times before and after the jump may both be plausible, so only a timeout can clear the
-/// warning.
+/// How long the warning about a clock jump stays active. The duration is fixed because there is no way to tell when the clock is correct
+/// again: the time may look plausible both before and after the jump.
 const JUMP_WARNING_MS: u64 = 3_600_000;
 
 #[derive(Default)]
@@ -17,14 +18,14 @@ pub(super) struct WallClock {
     pub warning: Option<String>,
     /// The wall clock and CLOCK_BOOTTIME at the previous check.
     previous_ms: (u64, u64),
-    /// The warning about the latest clock jump, and its expiry time on CLOCK_BOOTTIME.
+    /// The warning about the latest clock jump, and the time at which the warning expires (CLOCK_BOOTTIME).
     jump: Option<(String, u64)>,
-    /// Differences from the clocks of the members that have responded since the previous check.
+    /// Offset between the local clock and each other member's clock. Includes only members that have responded since the previous check.
     differences_ms: Vec<u64>,
 }
 
 impl WallClock {
-    /// Compares the clock with the time of the last log entry, which is 0 in a new kitchen.
+    /// Checks the wall clock against the timestamp of the last log entry (0 in a new kitchen).
     pub fn start(last_entry_ms: u64, wall_ms: u64, boot_ms: u64) -> Self {
         let mut clock = Self { previous_ms: (wall_ms, boot_ms), ..Self::default() };
         if last_entry_ms > 0 && wall_ms.checked_sub(last_entry_ms).is_none_or(|down_ms| down_ms > DOWNTIME_MS_MAX) {

@@ -49,7 +49,7 @@ async fn write_latency_is_at_most_8x_sync_latency() {
     let leader = cluster.leader().await;
     write_median(&leader, 200).await;
     let write = write_median(&leader, 1_000).await;
-    // The faster of the two measurements gives the stricter limit.
+    // The sync latency is measured twice, before and after the writes. Use the lower value, because it makes the test stricter.
     let sync = sync_median().min(before);
     println!("fdatasync median {sync:?} (before {before:?}), write median {write:?}: {:.1} syncs", ratio(write, sync));
     for clients in [16, 64] {

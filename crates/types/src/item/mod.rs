@@ -1,4 +1,5 @@
-//! An item of an order: one pizza with its size, options and note. Notes are written by guests, and must never be interpreted.
+//! An item of an order: one pizza with its size, options and note. Notes are free text from guests, and the software must never interpret
+//! them.
 
 mod choice;
 mod format;
@@ -10,7 +11,8 @@ use crate::ids::{BadId, OptionId, RecipeId};
 
 pub use choice::{Choice, Part, QUANTITY_MAX, Quantity};
 
-/// Limits that keep an instruction within the 4,096 bytes that devices accept.
+/// Maximum number of options per item. This limit and `NOTE_BYTES_MAX` ensure that an instruction never exceeds 4,096 bytes, the most that
+/// devices accept.
 pub const OPTIONS_MAX: usize = 12;
 pub const NOTE_BYTES_MAX: usize = 500;
 /// Maximum size of an order's items as JSON. The whole order must fit into a log entry of 64 KiB.
@@ -21,9 +23,9 @@ const ITEMS_BYTES_MAX: usize = 56_000;
 pub struct Item {
     pub recipe: RecipeId,
     pub size: Option<OptionId>,
-    /// Sorted, so that items with the same meaning are equal.
+    /// The chosen options, sorted so that equivalent items compare equal.
     pub options: Vec<Choice>,
-    /// Empty if there is no note.
+    /// The guest's note, or an empty string if there is none.
     pub note: String,
 }
 
@@ -33,7 +35,7 @@ impl Item {
         self.size.is_none() && self.options.is_empty() && self.note.is_empty()
     }
 
-    /// Checks the limits that do not depend on the menu.
+    /// Validates the item. Skips checks that require the menu.
     pub fn check(&self) -> Result<(), String> {
         if self.options.len() > OPTIONS_MAX {
             return Err(format!("an item has {} options: use at most {OPTIONS_MAX}", self.options.len()));
@@ -52,14 +54,14 @@ impl Item {
     }
 }
 
-/// Returns a size and options as text.
+/// Formats a size and options as text.
 pub fn describe_extras(size: Option<&OptionId>, options: &[Choice]) -> String {
     let words: Vec<_> =
         size.map(ToString::to_string).into_iter().chain(options.iter().map(Choice::to_string)).collect();
     words.join(", ")
 }
 
-/// Refuses a note that is too long or contains control characters.
+/// Rejects a note that is too long or contains control characters.
 pub fn check_note(note: &str) -> Result<(), String> {
     let bytes = note.len() + note.matches(['"', '\\']).count();
     if bytes > NOTE_BYTES_MAX {
@@ -68,7 +70,7 @@ pub fn check_note(note: &str) -> Result<(), String> {
     crate::text::refuse_controls("note", note)
 }
 
-/// Checks the items and the note of an order, as far as that is possible without the menu.
+/// Validates an order's items and note. Skips checks that require the menu.
 pub fn check_order(items: &[Item], note: &str) -> Result<(), String> {
     items.iter().try_for_each(Item::check)?;
     let bytes = serde_json::to_vec(items).map_or(0, |json| json.len());
@@ -78,7 +80,7 @@ pub fn check_order(items: &[Item], note: &str) -> Result<(), String> {
     check_note(note)
 }
 
-/// Returns true if an order has no sizes, options or notes, so that earlier releases can make it.
+/// Returns true if an order has no sizes, options or notes, and is therefore compatible with earlier releases.
 pub fn is_plain_order(items: &[Item], note: &str) -> bool {
     note.is_empty() && items.iter().all(Item::is_plain)
 }

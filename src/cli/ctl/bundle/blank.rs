@@ -7,10 +7,11 @@ pub const REDACTED: &str = "(redacted)";
 /// Prefix of an API token. At least `TOKEN_DIGITS` hexadecimal digits follow.
 const TOKEN_PREFIX: &str = "brigade_";
 const TOKEN_DIGITS: usize = 64;
-/// A value is secret if the name of its key contains one of these words.
+/// A value is treated as secret if its key contains one of these words.
 const SECRET_NAMES: [&str; 5] = ["password", "token", "secret", "key", "authorization"];
 
-/// Returns a configuration without secrets. Removes comments too, because they may contain secrets. Fails if the text is not valid TOML.
+/// Returns the configuration with secrets redacted. Comments are removed, because they may also contain secrets. Fails if the text is not
+/// valid TOML.
 pub fn configuration(text: &str) -> Result<String, String> {
     let mut table: Table = toml::from_str(text).map_err(|error| error.message().to_owned())?;
     redact_table(&mut table);
@@ -61,7 +62,7 @@ fn redact_guest_fields(value: &mut serde_json::Value) {
     }
 }
 
-/// Removes `token`, and everything that looks like an API token.
+/// Redacts `token`, and anything else that looks like an API token.
 pub fn text(text: &str, token: Option<&str>) -> String {
     let mut redacted = String::with_capacity(text.len());
     let mut rest = text;

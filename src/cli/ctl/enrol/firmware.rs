@@ -1,5 +1,6 @@
-//! Writes a device's directory, which contains the device's configuration and key, and the CA certificate to trust. The configuration is a
-//! line file with a single device, so a real device and `brigade device --line` can use the same file.
+//! Writes a device's directory, which contains the device's configuration and key, and the CA certificate that the device should trust. The
+//! configuration has the format of a line file (a description of a production line), but lists only this device. Both a real device and
+//! `brigade device --line` can therefore use the configuration.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -60,7 +61,7 @@ fn text(enrol: &Enrol, id: &str, config: &Config, has_ca: bool, key: &str, contr
     if has_ca {
         put(format!("ca = \"{CA}\""));
     }
-    // A device that has public keys would ignore the kitchen's messages if they were unsigned.
+    // Add the controllers' public keys only if the kitchen signs its messages. Once a device has these keys, it ignores unsigned messages.
     if config.signing_key_file.is_some() {
         put(format!("controller_keys = {:?}", controller_keys.iter().map(PublicKey::to_string).collect::<Vec<_>>()));
     }

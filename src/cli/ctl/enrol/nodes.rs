@@ -10,20 +10,20 @@ use crate::protocol::signature::{PublicKey, SigningKey};
 use crate::{files, secret};
 
 pub const SIGNING_KEY: &str = "nodes/signing-key";
-/// The previous key during a rotation. Devices trust it too, as long as this file exists.
+/// File that holds the previous signing key during a rotation. Devices continue to trust that key as long as this file exists.
 const OLD_SIGNING_KEY: &str = "nodes/signing-key.old";
-/// Password of the user in `broker_user.name`, which all nodes share.
+/// Password file for the broker user that all nodes share (`broker_user.name`).
 pub const SHARED_PASSWORD: &str = "controller-password";
 
-/// Returns the nodes' broker users, each with the name of its password file. Nodes that share a user also get individual users, so that
-/// they can migrate one at a time.
+/// Returns the nodes' broker user names, each paired with the name of its password file. Every node gets its own user, even if the nodes
+/// currently share one. This lets an operator switch the nodes to separate users one at a time.
 pub fn list_users(config: &Config) -> Vec<(String, String)> {
     let own = config.nodes.iter().map(|node| (BrokerUser::name_of(node.id), format!("nodes/password-{}", node.id)));
     own.chain(config.shared_broker_user().map(|user| (user.to_owned(), SHARED_PASSWORD.to_owned()))).collect()
 }
 
-/// Sets the nodes' passwords, and returns true if `own_user` got a new one. `--rotate` affects only `own_user`. Passwords that were set
-/// by other means are preserved.
+/// Sets the nodes' broker passwords, and returns true if a new password was generated for `own_user`. `--rotate` affects only `own_user`.
+/// Passwords that were not set by this command are preserved.
 pub fn set_passwords(
     enrol: &Enrol,
     config: &Config,
@@ -45,7 +45,7 @@ pub fn set_passwords(
     Ok(is_new)
 }
 
-/// Creates the signing key unless it exists. Returns true if it is new.
+/// Creates the signing key if it does not exist. Returns true if a key was created.
 pub fn create_signing_key(dir: &Path) -> Result<bool, Failure> {
     let path = dir.join(SIGNING_KEY);
     match read_secret(&path)? {

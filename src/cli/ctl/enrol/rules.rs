@@ -1,5 +1,5 @@
-//! Generates mosquitto's access rules and configuration for this kitchen from the examples in cluster/. A device's user name is its ID, so the
-//! same rules apply to all devices, and enrolling a device changes only the password file.
+//! Generates mosquitto's access rules and configuration for this kitchen. The example files in cluster/ serve as templates. A device's user
+//! name is its ID, so the same rules apply to all devices. Enrolling a device therefore changes only the password file.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,14 +8,15 @@ use crate::config::Config;
 
 const RULES: &str = include_str!("../../../../cluster/mosquitto.acl");
 const CONFIGURATION: &str = include_str!("../../../../cluster/mosquitto.conf");
-/// Placeholder values in the example files, replaced with the kitchen's own.
+/// Placeholders in the example files. They are replaced with the kitchen's actual values.
 const KITCHEN: &str = "main-street";
 const FOLDER: &str = "/etc/mosquitto/";
 /// Marks the start of each node's rules.
 const USER: &str = "\nuser ";
-/// This setting applies to the preceding listener. It limits each user to one connection, so the nodes can't share a user.
+/// A mosquitto setting that forces the client ID to match the user name. The setting applies to the listener that precedes it in the
+/// configuration file. It limits each user to one connection, so it can't be used if the nodes share a user name.
 const BIND_CLIENT_IDS: &str = "use_username_as_clientid true\n";
-/// Marks the start of the kitchen-independent part of the configuration.
+/// First line of the common section of mosquitto's configuration. This section is the same for every kitchen.
 const COMMON: &str = "allow_anonymous false\n";
 
 /// Returns the access rules for a kitchen.
@@ -24,7 +25,8 @@ pub fn rules(config: &Config) -> String {
     of_devices.replace(KITCHEN, config.kitchen.as_str()) + &missing_node_rules(config, "")
 }
 
-/// Returns access rules for each node user that has no rules in `present`.
+/// Returns the access rules for any nodes that are missing from the existing rules file. The `present` parameter contains the text of that
+/// file.
 pub fn missing_node_rules(config: &Config, present: &str) -> String {
     let first = RULES.split(USER).nth(1).and_then(|section| section.split_once('\n'));
     let topics = first.expect("the example has a user").1.replace(KITCHEN, config.kitchen.as_str());

@@ -21,7 +21,7 @@ const KEYS: [(&str, &str); 6] = [
     ("?, h", "this help"),
 ];
 
-/// Draws the whole screen. The terminal can have any size; 80 × 24 shows everything.
+/// Draws the whole screen. Any terminal size works; 80 × 24 is enough to show everything.
 pub fn draw(frame: &mut Frame, screen: &Screen) {
     let parts = Layout::vertical([Constraint::Length(3), Constraint::Fill(1), Constraint::Length(1)]);
     let [top, body, foot] = parts.areas(frame.area());
@@ -67,7 +67,7 @@ fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
     );
     let [left, right] = Layout::horizontal([Constraint::Fill(3), Constraint::Fill(2)]).areas(lower);
     let mut orders = rows::orders(screen);
-    // Drop the pizza states column, which fits only in the full orders pane.
+    // Drop the column that shows pizza states. It fits only when the orders pane has the full width of the screen.
     orders.head.pop();
     orders.widths = vec![0, 11, 4, 7, 7];
     table(frame, left, screen, "orders", &orders, screen.scroll);

@@ -1,4 +1,5 @@
-//! Builds the three-line header, which shows the kitchen's headline and status, the node in charge, open work and throughput.
+//! Builds the three-line header. It shows the kitchen's headline and status, the node in charge, the amount of unfinished work, and the
+//! throughput.
 
 use ratatui::text::{Line, Span};
 use serde_json::Value;
@@ -7,7 +8,7 @@ use super::super::{alarm, text};
 use super::paint::Tone;
 use super::screen::Screen;
 
-/// Returns the header lines. An alarm replaces the figures, because it can fill several lines.
+/// Returns the header lines. If there is an alarm, only the alarm is shown, because its text may need all the lines of the header.
 pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
     let headline = &screen.seen.headline;
     let line = |text: String, tone| Line::from(Span::styled(format!(" {text}"), screen.style(tone)));
@@ -18,7 +19,7 @@ pub fn lines(screen: &Screen) -> Vec<Line<'static>> {
     vec![line(text(headline, "/text"), tone), standing(screen), figures(screen)]
 }
 
-/// Formats a stage's name and its available and total executors, for example `ovens 3/4`.
+/// Formats a stage's name, followed by its available and total capacity, for example `ovens 3/4`.
 pub fn stage(screen: &Screen, name: &str, stage: &str) -> String {
     let capacity = &screen.seen.kitchen["capacity"][stage];
     format!("{name} {}/{}", text(capacity, "/up"), text(capacity, "/of"))

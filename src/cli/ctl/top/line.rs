@@ -9,10 +9,10 @@ use super::paint::Tone;
 use super::rows::remaining;
 use super::screen::Screen;
 
-/// One row of a column, with its tone.
+/// The text and display style of one cell in a column.
 pub type Cell = (String, Tone);
 
-/// Returns the pizzas of the open orders by ID.
+/// Returns the pizzas in all open orders, keyed by ID.
 fn pizzas(screen: &Screen) -> BTreeMap<&str, &Value> {
     let orders = items(&screen.seen.orders).iter();
     let all = orders.flat_map(|order| order["pizzas"].as_array().into_iter().flatten());
@@ -23,7 +23,7 @@ fn of_kind<'a>(screen: &'a Screen, kind: &'a str) -> impl Iterator<Item = &'a Va
     items(&screen.seen.devices).iter().filter(move |device| device["kind"] == kind)
 }
 
-/// Returns the tone for a device's state.
+/// Returns the display style for a device's state.
 pub fn tone(device: &Value) -> Tone {
     match device["state"].as_str().unwrap_or_default() {
         "BUSY" => Tone::Good,
@@ -50,7 +50,7 @@ fn name(device: &Value, lane: &Value, many: bool) -> String {
     if many { format!("{}/{}", text(device, "/id"), lane["lane"]) } else { text(device, "/id") }
 }
 
-/// Returns a row for each lane of all robots or cameras of the given kind.
+/// Returns one row per lane for every robot or camera of the given kind.
 pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
     let of = |device: &Value| {
         let lanes = device["lanes"].as_array().cloned().unwrap_or_default();
@@ -67,7 +67,8 @@ pub fn robots(screen: &Screen, kind: &str) -> Vec<Cell> {
     of_kind(screen, kind).flat_map(of).collect()
 }
 
-/// Returns a row for each oven slot. An occupied slot counts down until its pizza is baked, and then until it burns or falls.
+/// Returns one row per oven slot. An occupied slot shows the remaining baking time. Once the pizza is baked, the slot shows the time until
+/// the pizza burns or falls off the conveyor.
 pub fn ovens(screen: &Screen) -> Vec<Cell> {
     let pizzas = pizzas(screen);
     let of = |oven: &Value| {
@@ -87,7 +88,7 @@ pub fn ovens(screen: &Screen) -> Vec<Cell> {
     of_kind(screen, "oven").flat_map(of).collect()
 }
 
-/// Formats a pizza's remaining time, for example `43.1.0 bakes 12s` while it is baking, and then `43.1.0 BURNS 20s` until it burns.
+/// Formats a pizza's countdown, for example `43.1.0 bakes 12s` (baking time left) or `43.1.0 BURNS 20s` (time until it burns).
 fn countdown(screen: &Screen, oven: &Value, pizza: &Value) -> Cell {
     let fate = if oven["conveyor"].is_object() { "FALLS" } else { "BURNS" };
     let id = text(pizza, "/id");

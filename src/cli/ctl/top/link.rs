@@ -1,4 +1,4 @@
-//! Reads the kitchen's state from one replica, and fails over to another if it is down, slow or partitioned.
+//! Reads the kitchen's state from one replica. If that replica is down, slow or partitioned, fails over to another.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,7 +19,7 @@ pub struct Seen {
     pub cluster: Value,
     /// `/v1/kitchen`
     pub kitchen: Value,
-    /// `/v1/headline`, or null if the replica has none
+    /// `/v1/headline`, or null if the replica does not provide it
     pub headline: Value,
     /// `/v1/devices`
     pub devices: Value,
@@ -29,7 +29,8 @@ pub struct Seen {
     pub incidents: Value,
     /// `/v1/statistics`
     pub statistics: Value,
-    /// True if the replica's `/readyz` fails: the replica is cut off, or no replica controls the kitchen.
+    /// True if the replica's `/readyz` check fails. Either the replica is partitioned from the others, or no replica is in charge of the
+    /// kitchen.
     pub is_cut_off: bool,
 }
 
@@ -99,8 +100,8 @@ impl<'a> Link<'a> {
         serde_json::from_str(&text).map_err(|error| error.to_string())
     }
 
-    /// Prefers the leader for the next read, because only the leader reports replication lag and brokers. Skips a leader that has already
-    /// failed to respond, since its advertised address may be unreachable from here.
+    /// Directs the next read to the leader, because only the leader reports replication lag and broker status. If an earlier request to the
+    /// leader failed, keeps using the current replica, since the leader's advertised address may be unreachable from this machine.
     fn select_leader(&mut self, cluster: &Value) {
         let leader = cluster["leader"].as_u64();
         if leader != self.leader {

@@ -8,7 +8,7 @@ use super::paint::Tone;
 use super::screen::Screen;
 use crate::web::parse_rfc3339;
 
-/// Cells of a row, and the row's tone.
+/// A row's cells and its display style (`Tone`).
 pub type Row = (Vec<String>, Tone);
 
 /// A table in a pane.
@@ -20,12 +20,12 @@ pub struct Table {
     pub rows: Vec<Row>,
 }
 
-/// Formats a countdown, adjusted for the age of the data.
+/// Formats a countdown, subtracting the time that has passed since the data was fetched.
 pub fn remaining(screen: &Screen, value: &Value, pointer: &str) -> String {
     shifted(value, pointer, -screen.age_ms)
 }
 
-/// Formats an elapsed time, adjusted for the age of the data.
+/// Formats an elapsed time, adding the time that has passed since the data was fetched.
 fn elapsed(screen: &Screen, value: &Value, pointer: &str) -> String {
     shifted(value, pointer, screen.age_ms)
 }
@@ -58,8 +58,8 @@ pub fn orders(screen: &Screen) -> Table {
     }
 }
 
-/// Returns an order's age without using the local clock. The current time on the accepting replica's clock is derived as `promised_at -
-/// promised_in_ms`.
+/// Returns an order's age without using the local clock. The current time is computed as `promised_at - promised_in_ms`, and `placed_at` is
+/// subtracted from it. This way, both times come from the clock of the replica that accepted the order.
 fn age_ms(order: &Value) -> Option<i64> {
     let at = |name: &str| i64::try_from(parse_rfc3339(order[name].as_str()?)?).ok();
     Some(at("promised_at")? - order["promised_in_ms"].as_i64()? - at("placed_at")?)
@@ -127,8 +127,8 @@ pub fn cluster(screen: &Screen) -> Table {
     }
 }
 
-/// Returns the open incidents. If `with_details` is true, each incident has a second line with its age, the possible decisions, and the
-/// time until the kitchen decides automatically.
+/// Returns the open incidents. If `with_details` is true, each incident gets a second line of text. That line shows its age, the possible
+/// decisions, and the time until the kitchen decides automatically.
 pub fn questions(screen: &Screen, with_details: bool) -> Vec<String> {
     let one = |incident: &Value| {
         let question = format!("{:>3} {}", text(incident, "/id"), text(incident, "/question"));

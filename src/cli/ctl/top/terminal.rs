@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use super::draw::draw;
 use super::screen::Screen;
 
-/// Maximum time to wait for input before checking whether the view has closed.
+/// Maximum time that the input thread blocks before it checks whether the view has closed.
 const POLL: Duration = Duration::from_millis(100);
 
 /// Input from the terminal.
@@ -37,7 +37,8 @@ impl Terminal {
         let (inputs, received) = mpsc::channel(16);
         let ended = Arc::new(AtomicBool::new(false));
         let until = ended.clone();
-        // The thread is not joined, because its read may never return if the terminal is gone. The program exits when the view closes.
+        // The thread is never joined, because its read may block forever if the terminal is gone. The program exits anyway once the view
+        // closes.
         std::thread::spawn(move || read(&inputs, &until));
         Ok((Self { terminal, ended }, received))
     }

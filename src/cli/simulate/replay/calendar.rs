@@ -1,4 +1,4 @@
-//! Business days of a kitchen, and the argument of `--day`.
+//! A kitchen's business days, and the `--day` argument.
 
 use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time};
@@ -8,20 +8,20 @@ use crate::kitchen::Millis;
 
 const WEEKDAYS: [&str; 7] = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 
-/// A day, as the user names it.
+/// A day, as specified by the user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Day {
     Date(Date),
     Today,
     Yesterday,
-    /// The last such weekday with orders before today. Monday is 0.
+    /// A weekday, where Monday is 0. Selects the most recent occurrence of this weekday that has orders, excluding today.
     Weekday(i8),
 }
 
 impl Day {
     pub const FRIDAY: Self = Self::Weekday(4);
 
-    /// Returns the latest of `days` that this name stands for.
+    /// Returns the latest date in `days` that matches `self`.
     pub fn find(self, days: impl Iterator<Item = Date>, today: Date) -> Option<Date> {
         let matches = |day: &Date| match self {
             Self::Date(date) => *day == date,
@@ -56,7 +56,7 @@ pub struct Calendar {
 }
 
 impl Calendar {
-    /// Returns the business day of a time in milliseconds since 1970.
+    /// Returns the business day on which `wall_ms` falls. `wall_ms` is a Unix timestamp in milliseconds.
     pub fn find_day(&self, wall_ms: u64) -> Date {
         let local = self.to_local(wall_ms);
         if local.time() < self.day_start { local.date().yesterday().unwrap_or(local.date()) } else { local.date() }

@@ -12,14 +12,15 @@ use crate::simulate::{LinePlan, time_of_day};
 use super::super::Args;
 use super::{Calendar, Day, Order, arrivals, wall_ms};
 
-/// When one day is replayed, an order that was placed on an earlier day arrives this long before it is due.
+/// Lead time for orders that were placed before the day being replayed. In the simulation, each such order arrives this long before it is
+/// due.
 const NOTICE_MS: u64 = 2 * 3_600_000;
 
 pub struct Recording {
-    /// Orders that were not cancelled. An order for later belongs to the day on which it was due.
+    /// Orders that were not cancelled. A scheduled order is grouped under the day on which it was due.
     days: BTreeMap<Date, Vec<Order>>,
     calendar: Calendar,
-    /// The kitchen's present line, if known.
+    /// The kitchen's current production line, if known.
     pub line: Option<LinePlan>,
 }
 
@@ -28,7 +29,7 @@ pub struct Recording {
 pub struct Replayed {
     pub arrivals: Vec<Arrival>,
     pub day: Option<Date>,
-    /// Local time of day of the first order.
+    /// Time of day (local time) at which the first order arrives.
     pub start_ms: Option<Millis>,
     /// Description for the report.
     pub name: String,
@@ -44,12 +45,13 @@ impl Recording {
         Ok(Self { days, calendar, line })
     }
 
-    /// Returns each day up to today with its number of orders, newest first.
+    /// Returns the date and order count for each day up to today, newest first.
     pub fn list_days(&self) -> impl Iterator<Item = (Date, usize)> {
         self.days.range(..=self.calendar.today()).rev().map(|(day, orders)| (*day, orders.len()))
     }
 
-    /// Returns the day to replay, or None for all days. The page defaults to last Friday, or else to the latest day.
+    /// Returns the day to replay, or None for all days. With `--serve`, the default is last Friday or, failing that, the latest day with
+    /// orders.
     pub fn choose_day(&self, args: &Args) -> Result<Option<Date>> {
         let find = |day: Day| day.find(self.days.keys().copied(), self.calendar.today());
         let latest: Vec<Date> = self.list_days().take(7).map(|(day, _)| day).collect();
@@ -84,7 +86,8 @@ impl Recording {
         Ok(Replayed { arrivals: arrivals(orders, menu)?, day, start_ms, name })
     }
 
-    /// Delays an order that was placed before `day`, so that the run does not begin days earlier.
+    /// Delays the simulated arrival of an order that was placed before `day`, so that it arrives at most `NOTICE_MS` before it is due.
+    /// Otherwise, the run would begin days too early.
     fn move_to_day(&self, order: &Order, day: Date) -> Order {
         let early = wall_ms(&order.placed_at).filter(|placed| self.calendar.find_day(*placed) < day);
         let moved = early.zip(wall_ms(order.find_due_time())).map(|(at, due)| due.saturating_sub(NOTICE_MS).max(at));

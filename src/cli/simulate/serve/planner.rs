@@ -1,4 +1,5 @@
-//! Answers the page's questions, one at a time. A question has at most five lines, and is cancelled when the page stops listening.
+//! Handles the web page's what-if requests, one at a time. A request compares at most five production lines, and is cancelled if the page
+//! disconnects.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -19,14 +20,14 @@ use super::super::show::summarize;
 use super::super::{Args, Report, Scenario, simulate_line};
 use super::request::{Counts, DEVICES_MAX, WhatIf};
 
-/// Limits on the work for one question.
+/// Limits on the amount of work per request.
 const PIZZAS_MAX: u64 = 3_000;
 const SEEDS_MAX: u64 = 3;
 const TIME_MAX: Duration = Duration::from_secs(180);
-/// Maximum number of cached results, each of about 1 kB.
+/// Maximum number of cached results. Each is about 1 kB.
 const CACHE_MAX: usize = 1_000;
 
-/// Results by day, demand and line. Prices do not affect a run.
+/// Cached results, keyed by day, demand and line layout. Prices are not part of the key, because they do not affect the simulation.
 type Cache = BTreeMap<(Option<String>, u32, String), Summary>;
 
 #[derive(Debug, thiserror::Error)]
@@ -36,7 +37,7 @@ struct TooLarge;
 pub struct Planner {
     args: Args,
     scenario: Scenario,
-    /// The lock is held during the simulation, so that questions do not compete for the processors.
+    /// The lock is held throughout a simulation, so that requests do not compete for CPU time.
     cache: Arc<Mutex<Cache>>,
 }
 
@@ -47,7 +48,7 @@ impl Planner {
         Ok(Self { args, scenario, cache: Arc::default() })
     }
 
-    /// Returns the choices and the initial values of the page's form.
+    /// Returns the options and initial values for the page's form.
     pub fn describe_setup(&self) -> Value {
         let days = self.scenario.recording.iter().flat_map(|recording| recording.list_days());
         let day = if let Orders::Replay(replayed) = &self.scenario.orders { replayed.day } else { None };
@@ -61,9 +62,9 @@ impl Planner {
         })
     }
 
-    /// Starts to answer a question. Dropping the receiver cancels the work.
+    /// Starts processing a what-if request. Dropping the receiver cancels the work.
     pub fn start(self: Arc<Self>, what_if: WhatIf) -> mpsc::Receiver<Value> {
-        // Progress messages are dropped while the page is behind, so a short queue is enough.
+        // Progress messages are dropped if the page falls behind, so a short queue is enough.
         let (sender, receiver) = mpsc::channel(4);
         tokio::spawn(async move {
             let mut cache = tokio::select! {
@@ -109,7 +110,7 @@ impl Planner {
         Ok(json!({ "comparison": comparison, "picture": picture }))
     }
 
-    /// Applies a question to the arguments and the scenario of the command line.
+    /// Applies a what-if request on top of the command-line arguments and scenario.
     fn prepare(&self, what_if: &WhatIf) -> Result<(Args, Scenario)> {
         let (mut args, mut scenario) = (self.args.clone(), self.scenario.clone());
         (scenario.lines, scenario.demand_percent) = (what_if.list_lines(scenario.lines[0]), what_if.demand_percent);
@@ -125,7 +126,7 @@ impl Planner {
     }
 }
 
-/// Returns the last message for a failed question. The page has a text for each value of `error`.
+/// Returns the final message for a failed request. The page maps each `error` value to a user-facing message.
 fn describe_error(error: anyhow::Error) -> Value {
     let is_too_large = error.is::<TooLarge>() || error.is::<Cancelled>();
     json!({ "error": if is_too_large { "too_large" } else { "failed" }, "detail": format!("{error:#}") })

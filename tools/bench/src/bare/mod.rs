@@ -1,5 +1,5 @@
-//! Benchmarks the bare log: openraft and RocksDB, configured as in a kitchen, behind a single HTTP route. Comparing a bare write with an
-//! order shows Brigade's own overhead.
+//! Benchmarks the replicated log on its own (the "bare log"): openraft and RocksDB, configured as in a kitchen, behind a single HTTP route.
+//! The difference between writing to this log and placing an order is Brigade's own overhead.
 
 pub mod node;
 

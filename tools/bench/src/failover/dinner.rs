@@ -17,10 +17,11 @@ use super::Figures;
 use brigade::cli::local::{Client, Placed, Plan};
 use brigade_protocol::{DeviceId, Op};
 
-/// Speed relative to real time. At this speed, there is nearly always a task to start. A debug build can't keep up with it.
+/// Simulation speed, as a multiple of real time. It is high enough that there is nearly always a task to start. Debug builds use a lower
+/// speed because they can't keep up.
 const SPEED: u64 = if cfg!(debug_assertions) { 50 } else { 200 };
-/// Number of robots on each side of the ovens. A line this large needs an instruction every few milliseconds. With the demo's line, the
-/// trials would mostly measure idle time.
+/// Number of robots of each kind (before-oven and after-oven). With this many robots, the controller sends an instruction every few
+/// milliseconds. With the demo's smaller line, the trials would mostly measure idle time.
 const ROBOTS: usize = 8;
 const OVENS: usize = 16;
 /// Target number of open orders.
@@ -31,7 +32,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(180);
 /// A kitchen under continuous load.
 pub(super) struct BusyKitchen {
     pub(super) open: RunningKitchen,
-    /// The line file, which restarted devices read again.
+    /// The line file. It must not be deleted, because devices read it again when they restart.
     _line: NamedTempFile,
     pub(super) broker_listener: BrokerListener,
     /// Broker most recently used by each device.
@@ -48,7 +49,7 @@ pub(super) struct BusyKitchen {
 }
 
 impl BusyKitchen {
-    /// Starts the kitchen, with its files in `keep` if given, and starts placing orders.
+    /// Starts the kitchen and begins placing orders. If `keep` is given, the kitchen's files are stored there.
     pub(super) async fn begin(keep: Option<&Path>, signed: bool, stop: &CancellationToken) -> Result<Self> {
         let line = tempfile::NamedTempFile::with_suffix(".toml")?;
         std::fs::write(line.path(), large_line())?;
@@ -74,7 +75,8 @@ impl BusyKitchen {
         })
     }
 
-    /// Records a message. Returns true for the first instruction with a new epoch. Requests for state or facts are ignored.
+    /// Records a message. Returns true if it is the first instruction with a new epoch. `state` and `facts` queries don't count as
+    /// instructions.
     pub(super) fn note(&mut self, received: &ReceivedMessage) -> bool {
         match &received.content {
             MessageContent::State(_) | MessageContent::Heartbeat => {
@@ -92,12 +94,12 @@ impl BusyKitchen {
         }
     }
 
-    /// Returns the number of tenures that were not caused by a trial, excluding the first tenure.
+    /// Returns the number of unexpected tenures: all tenures except the first one and those that a trial caused on purpose.
     pub(super) fn unasked_tenures(&self) -> u64 {
         self.epochs_seen.saturating_sub(1 + self.epochs_caused)
     }
 
-    /// Stops placing orders, waits until all open orders have ended, and counts the results.
+    /// Stops placing orders, waits for all open orders to finish, and counts the results.
     pub(super) async fn end(mut self, figures: &mut Figures) -> Result<()> {
         self.stop_ordering.cancel();
         self.customers.await?;
@@ -134,7 +136,7 @@ fn large_line() -> String {
         + &many("robot", "robot.after_oven", ROBOTS + 1, ROBOTS)
 }
 
-/// True for state and facts queries, which a new leader sends to every device before any instructions.
+/// Returns true for `state` and `facts` queries, which a new leader sends to every device before it sends any instructions.
 pub(super) fn is_query(op: &Op) -> bool {
     matches!(op, Op::StateGet | Op::FactsGet)
 }

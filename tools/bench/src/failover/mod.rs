@@ -1,8 +1,8 @@
-//! Measures the time from the loss of a leader or a broker until a device receives the next instruction. Also checks that no orders are
+//! Measures how long it takes until a device receives the next instruction after a leader or a broker fails. Also checks that no orders are
 //! lost.
 //!
-//! The brokers are separate processes, so killing a leader does not kill a broker. Orders arrive continuously, because the measured times
-//! would otherwise include waiting for work. Each trial begins as soon as the kitchen has recovered from the previous one.
+//! The brokers are separate processes, so killing a leader does not kill a broker. Orders arrive continuously, so that the measurements
+//! don't include time spent waiting for work. Each trial begins as soon as the kitchen has recovered from the previous one.
 
 mod dinner;
 mod trial;
@@ -30,7 +30,7 @@ pub(super) enum Fault {
     HandedOver,
     /// The broker with the most devices is killed, and restarted later.
     Broker,
-    /// The leader and the broker with the most devices are killed at the same time, as if a machine had failed.
+    /// Both the leader and the busiest broker (the one with the most devices) are killed at the same time, as if a machine had failed.
     Machine,
 }
 
@@ -53,21 +53,22 @@ impl Fault {
 /// Results of the trials.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Figures {
-    /// Time from the fault until a device receives an instruction. After a leader failure, only instructions from a new epoch count. After
-    /// a broker-only failure, only instructions to devices that failed over to another broker count.
+    /// Time from the fault until a device receives an instruction. After a leader failure, only instructions with a new epoch count. If
+    /// only a broker failed, only instructions to devices that have switched to another broker count.
     pub(super) instructed_ms: BTreeMap<Fault, Spread>,
-    /// Number of trials in which no device was instructed within ten seconds.
+    /// Number of trials in which no device received an instruction within ten seconds.
     pub(super) silent: BTreeMap<Fault, usize>,
-    /// Number of unexpected tenures, including those that follow the loss of a broker.
+    /// Number of unexpected tenures. The first tenure and those that a trial caused on purpose are not counted. A tenure caused by a broker
+    /// failure is counted, because such a failure should not cause one.
     pub(super) unasked_tenures: u64,
     /// Number of accepted orders.
     pub(super) accepted: usize,
     /// Number of accepted orders that did not become ready.
     pub(super) lost: usize,
-    /// Number of attempts started twice, plus the number of items delivered twice, according to the devices' record.
+    /// Number of attempts that were started twice, plus the number of items that were delivered twice, according to the devices' records.
     pub(super) doubled: usize,
-    /// Number of burnt pizzas, according to the devices' record. At 200 times real-time speed, one second without instructions corresponds
-    /// to more than three minutes in a hot oven.
+    /// Number of burnt pizzas, as recorded by the devices. At 200 times real-time speed, one second without instructions corresponds to
+    /// more than three minutes in a hot oven.
     pub(super) burnt: usize,
 }
 

@@ -19,7 +19,8 @@ const RECOVERY_MAX: Duration = Duration::from_secs(60);
 const LAG: u64 = 20;
 /// Timeout for each step of the health check.
 const CHECK_STEP_MAX: Duration = Duration::from_millis(500);
-/// Maximum random delay before a fault, in milliseconds. The delay ensures that faults can occur at any point between two heartbeats.
+/// Maximum random delay before a fault is injected, in milliseconds. The delay ensures that faults can occur at any point between two
+/// heartbeats.
 const FAULT_DELAY_MS_MAX: u64 = 200;
 
 impl BusyKitchen {
@@ -135,12 +136,14 @@ impl BusyKitchen {
         None
     }
 
-    /// Waits until all replicas respond, agree on the leader and have caught up, and a device has just received an instruction.
+    /// Waits until all replicas are responding, agree on the leader and have caught up. Also waits until a device receives a new
+    /// instruction.
     async fn wait_until_healthy(&mut self) -> Result<()> {
         let limit = Instant::now() + RECOVERY_MAX;
         while Instant::now() < limit {
             self.open.processes.check()?;
-            // Without a retry, items that have burnt repeatedly would accumulate until no open order could proceed.
+            // An item gets stuck if its pizza burns repeatedly. Retry such items, or every open order would eventually be blocked by a
+            // stuck item.
             self.open.client.retry_items_that_fail().await;
             let is_healthy = self.is_healthy().await;
             let instructed = self.is_any_device_instructed().await;

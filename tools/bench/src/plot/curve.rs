@@ -43,7 +43,7 @@ pub(super) struct Chart {
     pub(super) series: Vec<Series>,
 }
 
-/// Returns the cumulative distribution as a step function: for each value, the percentage of values up to it.
+/// Returns the cumulative distribution as a step function: for each value, the percentage of values less than or equal to it.
 pub(super) fn shares(sorted: &[f64]) -> Vec<(f64, f64)> {
     let share = |n: usize| n as f64 * 100.0 / sorted.len() as f64;
     sorted.iter().enumerate().flat_map(|(n, value)| [(*value, share(n)), (*value, share(n + 1))]).collect()
@@ -89,7 +89,7 @@ impl Chart {
         area.present()
     }
 
-    /// True if the point can be drawn. A logarithmic axis has no zero.
+    /// True if the point can be drawn. Zero can't be shown on a logarithmic axis.
     fn is_visible(&self, (x, y): (f64, f64)) -> bool {
         x > 0.0 && (y > 0.0 || matches!(self.scale, Scale::Percent))
     }

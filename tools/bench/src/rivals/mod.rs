@@ -17,7 +17,8 @@ use super::load::Step;
 /// Payload of each write, sized so that a request roughly matches an order's log entry.
 const VALUE: [u8; 128] = [b'7'; 128];
 
-/// Failover trials take seconds each, so the requested count is divided by this value. It is also the minimum count.
+/// Reduces the number of failover trials for etcd, because each etcd trial takes several seconds. The requested number of trials is divided
+/// by this value. This value is also the minimum number of trials.
 const TRIALS_DIVISOR: u32 = 5;
 
 /// Results for all baseline systems.
@@ -36,11 +37,11 @@ pub(super) struct Rival {
     pub(super) left_out: Option<String>,
     /// Installed version.
     pub(super) version: String,
-    /// Durability guaranteed by an acknowledgement.
+    /// Description of the durability guarantee for acknowledged writes.
     pub(super) durability: String,
     /// One result per concurrency level.
     pub(super) steps: Vec<Step>,
-    /// Time from killing the leader until another node acknowledges a write, with default timeouts.
+    /// Time from when the leader is killed until another node acknowledges a write. Measured with the system's default timeouts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) killed_ms: Option<Spread>,
 }

@@ -1,8 +1,8 @@
-//! NATS JetStream: a stream with three replicas and file storage, used through the NATS text protocol.
+//! Benchmarks a NATS JetStream stream with three replicas and file storage, through the NATS text protocol.
 //!
-//! A message is published with a reply subject, and is counted when the stream acknowledges that a majority has stored it. Releases before
-//! 2.10, such as the one in Debian 12, can't sync each message to disk (`sync_interval: always`). With these releases, an acknowledged
-//! message may exist only in the page cache. The report notes this caveat.
+//! Each message is published with a reply subject, and is counted when the stream acknowledges that a majority has stored it. Releases
+//! before 2.10, such as the one in Debian 12, can't sync each message to disk (`sync_interval: always`). With these releases, an
+//! acknowledged message may exist only in the page cache. The report notes this caveat.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -151,7 +151,7 @@ impl Publisher {
     }
 }
 
-/// Returns the payload length if the line announces a message: `MSG <subject> <sid> [reply] <bytes>`.
+/// Returns the payload length if the line is a message header: `MSG <subject> <sid> [reply] <bytes>`.
 fn length_of(line: &str) -> Option<usize> {
     line.strip_prefix("MSG ")?.rsplit(' ').next()?.parse().ok()
 }

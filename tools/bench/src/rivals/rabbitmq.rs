@@ -1,8 +1,8 @@
-//! RabbitMQ: a quorum queue on three nodes, used through STOMP, a text protocol that a RabbitMQ plugin provides.
+//! Benchmarks a RabbitMQ quorum queue on three nodes, through STOMP, a text protocol provided by a RabbitMQ plugin.
 //!
-//! Each message requests a receipt, which works like a publisher confirm. RabbitMQ sends it after a majority has stored the message in the
-//! write-ahead log and synced it. Clients connect to the node that leads the queue. Each node has its own directory, ports and Erlang
-//! name. The nodes share a cookie, and a port mapper (epmd) that no other program uses.
+//! Each message requests a receipt, which works like a publisher confirm. RabbitMQ sends the receipt after a majority has written the
+//! message to the write-ahead log and synced it. Clients connect to the queue's leader. Each node has its own directory, ports and Erlang
+//! name. The nodes share a cookie and a dedicated port mapper (epmd).
 
 use std::fs::Permissions;
 use std::net::SocketAddr;
@@ -21,9 +21,9 @@ use super::super::process;
 use super::{Rival, VALUE};
 use brigade_net::loopback::Claim;
 
-/// The server script. Debian's wrapper in /usr/sbin would switch to another user.
+/// Path of the server's start script. Debian's wrapper in /usr/sbin is not used, because the wrapper would run the server as another user.
 const SERVER: &str = "/usr/lib/rabbitmq/bin/rabbitmq-server";
-/// Maximum time for a node to start. Erlang loads hundreds of modules.
+/// Maximum time for a node to start. Startup is slow because Erlang loads hundreds of modules.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Measures RabbitMQ, or returns the reason why it can't be measured.
@@ -58,7 +58,7 @@ pub(super) async fn measure(span: Duration) -> Result<Rival> {
     Ok(Rival { left_out: None, version: first.server, durability, steps, killed_ms: None })
 }
 
-/// Maps the reserved addresses to the nodes' listeners and epmd.
+/// The reserved addresses, divided among the nodes' listeners and epmd.
 struct Ports<'a>(&'a [SocketAddr]);
 
 impl Ports<'_> {
@@ -98,7 +98,8 @@ fn start(dir: &Path, ports: &Ports, n: usize) -> Result<Child> {
     let path = |name: &str| own.join(name).to_string_lossy().into_owned();
     let environment = [
         ("HOME", dir.to_string_lossy().into_owned()),
-        // This variable makes the script exec the server, so killing the child kills the server and not just a shell.
+        // With this variable set, the script replaces itself with the server (`exec`). Killing the child process then kills the server, not
+        // just a shell.
         ("RUNNING_UNDER_SYSTEMD", "true".to_owned()),
         ("ERL_EPMD_PORT", ports.mapper().to_string()),
         ("RABBITMQ_NODENAME", format!("n{n}@localhost")),
@@ -150,7 +151,8 @@ impl Sender {
         Ok(sender)
     }
 
-    /// Creates the queue by subscribing to it with the queue's properties. Unsubscribes again, because nothing reads from the queue.
+    /// Creates the queue by subscribing to it with the desired properties. Then unsubscribes, because the benchmark never reads from the
+    /// queue.
     async fn declare(&mut self) -> Result<()> {
         let queue = ["id:0", "destination:/queue/bench", "durable:true", "auto-delete:false"];
         let made = [&queue[..], &["ack:client", "x-queue-type:quorum", "receipt:made"]].concat();
@@ -188,7 +190,7 @@ impl WriteClient for Sender {
     async fn send(&mut self) -> Result<bool> {
         self.receipts += 1;
         let receipt = format!("receipt:{}", self.receipts);
-        // Use the existing queue. The destination /queue/… would declare it again.
+        // Send to the existing queue. A destination of the form /queue/… would declare the queue again.
         let message = frame("SEND", &["destination:/amq/queue/bench", "persistent:true", &receipt], &VALUE);
         self.stream.get_mut().write_all(&message).await?;
         let response = self.expect_frame("RECEIPT").await?;

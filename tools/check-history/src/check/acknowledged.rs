@@ -8,7 +8,7 @@ use crate::{Answer, Ask, Call, History, calls};
 /// Time and line number of an acknowledgement.
 type Acknowledged = (u64, usize);
 
-/// Acknowledged writes of an order.
+/// The acknowledged writes to one order.
 #[derive(Default)]
 struct Promises {
     placed: Option<Acknowledged>,
@@ -16,7 +16,7 @@ struct Promises {
     collected: Option<Acknowledged>,
 }
 
-/// Compares each response with the writes that had been acknowledged when the request was sent.
+/// Checks each response against earlier writes. A write is taken into account if it was acknowledged before the request was sent.
 pub(super) fn acknowledged_writes_persist(history: &History) -> Result<(), Violation> {
     let calls = calls(history);
     let mut promises: BTreeMap<&str, Promises> = BTreeMap::new();
@@ -32,7 +32,8 @@ pub(super) fn acknowledged_writes_persist(history: &History) -> Result<(), Viola
         let first = promise.get_or_insert((to_ms, line));
         *first = (*first).min((to_ms, line));
     }
-    // Collections that may have been undone are left to the linearisability check.
+    // If a client tried to undo an order's collection, don't require the order to stay COLLECTED. The linearisability check covers that
+    // case.
     for call in calls.iter().filter(|call| matches!(call.ask, Ask::UndoCollection { .. })) {
         promises.entry(call.ask.order()).or_default().collected = None;
     }

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use super::Violation;
 use crate::{DeviceFact, Fact, Fault, History};
 
-/// A device's gripper (without a slot number) or an oven's slot.
+/// A device's gripper (which has no slot number) or an oven slot.
 type Place = (String, Option<u8>);
 
 #[derive(Default)]
 struct World {
-    /// Location of each pizza, and the line number of the fact that recorded it.
+    /// Location of each pizza, with the line number of the history record that reported this location.
     places: BTreeMap<String, (Place, usize)>,
 }
 
@@ -41,7 +41,7 @@ impl World {
                 self.places.remove(pizza);
                 Ok(())
             }
-            // The simulator blocked the move. A real robot would have pressed one pizza onto another.
+            // The simulator blocked the move. A real robot would have put one pizza on top of another.
             ("failed", _) if fact.code.as_deref() == Some("BLOCKED") => {
                 let why = format!("{} was told to put pizza {pizza} into an occupied place", fact.device);
                 Err(Violation::new(why, [line]))

@@ -15,7 +15,7 @@ struct Run {
 
 #[derive(Default)]
 struct Work {
-    /// Line number of the fact that recorded the start of each attempt.
+    /// For each attempt, the line number of the fact that recorded its start.
     starts: BTreeMap<(String, u32), usize>,
     /// Running attempts of each task.
     runs: BTreeMap<String, Vec<Run>>,
@@ -43,7 +43,7 @@ impl Work {
                 runs.retain(|run| run.device != fact.device || run.att != att);
                 Ok(())
             }
-            // Losing power ends the device's running attempts.
+            // A power loss aborts the device's running attempts.
             ("booted" | "unpowered", _) => {
                 self.runs.values_mut().for_each(|runs| runs.retain(|run| run.device != fact.device));
                 Ok(())

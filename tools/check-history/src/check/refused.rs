@@ -1,5 +1,5 @@
 //! Invariant 5, second part: devices refuse instructions from a deposed controller. A device responds to each instruction before doing
-//! anything else, so the next fact after an instruction with a stale epoch must be the refusal.
+//! anything else. So if an instruction has a stale epoch, the next fact that the device records must be its refusal.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Checks that the device ignores forged and replayed messages (rule 12), other clusters, and epochs that no controller can reach.
+//! Checks that the device ignores forged and replayed messages (rule 12). The device must also ignore messages from other clusters, and
+//! messages with an epoch that is higher than any real controller would use.
 
 use super::super::bench::Bench;
 use super::super::{Stop, expect, skip};
@@ -13,7 +14,8 @@ impl Bench {
         self.options.signing_key.clone().map_or_else(|| skip("this check needs --signing-key-file"), Ok)
     }
 
-    /// Returns a topic and an unsigned payload for each kind of message. They change nothing except the device's epoch.
+    /// Returns a topic and an unsigned payload for each kind of controller message. The messages are harmless: accepting one changes only
+    /// the device's epoch.
     fn build_messages(&mut self, epoch: Epoch) -> [(String, Vec<u8>); 4] {
         let cmd = Cmd { epoch, ..self.cmd(Op::StateGet) };
         let own = |leaf| Topic::Device(self.options.device.clone(), leaf);
@@ -26,7 +28,7 @@ impl Bench {
         messages.map(|(topic, message)| (topic.name(&self.options.kitchen), message.encode()))
     }
 
-    /// Sends a payload with a higher epoch, and fails if the device adopts that epoch.
+    /// Sends a payload that carries a higher epoch, and fails if the device adopts that epoch.
     async fn expect_ignored(&mut self, topic: &str, payload: Vec<u8>, flaw: &str) -> Result<(), Stop> {
         self.publish_as(Publication::new(topic, payload, Qos::AtLeastOnce));
         let fence = self.fresh_state().await?.fence.epoch;
@@ -35,7 +37,7 @@ impl Bench {
         })
     }
 
-    /// Signs a payload in the name of `sender`, instead of the cluster that the device obeys.
+    /// Signs a payload as if it came from the cluster `sender` rather than from the device's own cluster.
     fn sign_as_cluster(&mut self, sender: Option<ClusterId>, topic: &str, payload: &[u8]) -> Vec<u8> {
         let state = self.seen.state.take();
         let payload = self.sign_payload(topic, brigade_protocol::cluster::add_sender(payload, sender));
@@ -43,7 +45,7 @@ impl Bench {
         payload
     }
 
-    /// Calls `send`, which signs one message with `counter` instead of the next counter.
+    /// Calls `send`, which must send one message. That message is signed with `counter` in place of the next counter value.
     fn send_with_counter(&mut self, counter: u64, send: impl FnOnce(&mut Self)) {
         let latest = std::mem::replace(&mut self.counter, counter - 1);
         send(self);
@@ -53,7 +55,7 @@ impl Bench {
 
 pub(super) async fn forged_messages_are_ignored(bench: &mut Bench) -> Result<(), Stop> {
     let result = send_forgeries(bench, &bench.require_key()?).await;
-    // If the device is faulty, it has adopted the forged epoch. Advance the epoch so that later checks can still run.
+    // A faulty device will have adopted the forged epoch. Advance the bench's epoch so that later checks can still run.
     bench.next_epoch();
     result
 }

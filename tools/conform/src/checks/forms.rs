@@ -1,4 +1,4 @@
-//! Checks the general message rules, heartbeats, and default values in instructions.
+//! Checks heartbeats, the default values in instructions, and the rules that apply to all messages.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::super::{Stop, expect};
 use brigade_mqtt::{Event, Qos};
 use brigade_protocol::{Leaf, Millis, Op, TaskStart, TaskState, Topic};
 
-/// Minimum number of results that `state` must contain. The protocol specification says "about 32".
+/// Minimum number of recent instruction results that a `state` message must contain. The protocol specification says "about 32".
 const RESULTS: usize = 16;
 /// Number of heartbeat intervals to measure.
 const INTERVALS: usize = 4;

@@ -6,9 +6,9 @@ use super::super::{Stop, expect};
 use super::accept::LATER_MS;
 use brigade_protocol::{Cmd, CommandResult, Millis, Op, TaskState};
 
-/// Delay before reusing the ID of an acknowledged task: just under the required 10 s.
+/// Delay before reusing the ID of an acknowledged task. It is just under the 10 s for which a device must remember the ID.
 const KEPT_MS: Millis = 9_500;
-/// Maximum number of active tasks in a lane, and of unacknowledged tasks.
+/// Maximum number of active tasks per lane. The same limit applies to unacknowledged tasks.
 const TASKS_MAX: usize = 8;
 
 pub(super) async fn ids_are_remembered_for_ten_seconds(bench: &mut Bench) -> Result<(), Stop> {

@@ -1,5 +1,4 @@
-//! Tests devices that follow every rule: simulated devices of every kind, and a robot in Python that was written from the documentation
-//! alone.
+//! Tests devices that follow every rule: simulated devices of every kind, and a Python robot written from the documentation alone.
 
 use std::sync::Arc;
 
@@ -42,7 +41,7 @@ fn start_device(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     line::start(line, CancellationToken::new()).unwrap()
 }
 
-/// Returns callbacks for the manual steps of a simulated device.
+/// Returns callbacks that perform the manual steps, such as power cycling, on a simulated device.
 fn hands(line: &Arc<LineHandle>) -> Hands {
     let id: DeviceId = "device1".parse().unwrap();
     let call = |deed: fn(&LineHandle, &DeviceId) -> Result<(), String>| {
@@ -69,8 +68,8 @@ fn assert_conforms(name: &str, report: &Report, other_kinds: &[&str]) {
     assert_eq!(skipped, expected, "{name}:\n{}", reasons(report));
 }
 
-/// The simulated devices and the Python robot share one test so that they run in parallel on two cores. Most of the 90 s is spent
-/// waiting to confirm that forbidden events don't occur.
+/// The simulated devices and the Python robot share one test, so that they run in parallel even with only two cores. The test takes 90 s,
+/// most of which is spent waiting to confirm that forbidden events don't occur.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes 90 s and may fail on a busy machine; `make conform` runs it"]
 async fn simulated_devices_and_python_robot_follow_every_rule() {
@@ -115,7 +114,7 @@ async fn judge_robot() {
     }
 }
 
-/// Starts the robot, and returns the function that restarts it.
+/// Starts the Python robot, and returns a callback that restarts it.
 fn power_cycle_robot(url: &str) -> Hand {
     let url = url.to_owned();
     let mut robot = Some(Robot::start(&url, "python", "robot9"));

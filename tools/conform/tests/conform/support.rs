@@ -1,4 +1,4 @@
-//! Helpers that run the conformance checks over the test broker.
+//! Helpers that run the conformance checks through the test broker.
 
 use brigade_conform::{Error, Finding, Hands, Options, Report, Verdict, run};
 use brigade_net::tls::Dialer;

@@ -13,7 +13,7 @@ use crate::storm::Fault;
 /// An event at a point in virtual time. Nodes, devices and brokers are identified by their index.
 #[derive(Debug)]
 pub enum Event {
-    /// A message reaches a broker. It is dropped if the broker has restarted in the meantime.
+    /// A message reaches a broker. The message is dropped if the broker has restarted since the message was sent.
     AtBroker { broker: usize, process: u32, packet: Rc<Packet> },
     /// A message reaches a controller.
     ToNode { node: usize, broker: usize, connection: u64, packet: Rc<Packet>, retained: bool },

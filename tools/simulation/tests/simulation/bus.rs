@@ -25,7 +25,7 @@ impl Packet {
     }
 }
 
-/// A client of the brokers: the sender of a message, or the receiver of retained messages.
+/// A broker client that sends a message or receives retained messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sender {
     Node(usize),

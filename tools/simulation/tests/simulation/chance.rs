@@ -21,7 +21,7 @@ impl Chance {
         self.0.random_range(0..count)
     }
 
-    /// Returns true with the given probability, in ten-thousandths.
+    /// Returns true with a probability of `in_ten_thousand` out of 10,000.
     pub fn happens(&mut self, in_ten_thousand: u64) -> bool {
         self.0.random_range(0..10_000) < in_ten_thousand
     }

@@ -1,4 +1,4 @@
-//! Simulates guests who order for later or change their minds, and staff who hand out the wrong order.
+//! Simulates guests who schedule orders for later or change their minds, and staff who hand out the wrong order.
 
 use brigade_kitchen::{Command, NewOrder, Order, OrderChange, OrderId, Rules};
 
@@ -11,14 +11,15 @@ impl Simulation {
         self.in_charge().filter(|node| self.nodes[*node].kitchen.rules() >= Rules::ORDER_CHANGES)
     }
 
-    /// Schedules some orders for a later time. The leader's wall clock may jump before the order arrives.
+    /// Sometimes turns a new order into a scheduled one. The requested time is based on the leader's wall clock. That clock may jump before
+    /// the order reaches the kitchen.
     pub fn maybe_postpone(&mut self, new: &mut NewOrder) {
         if let Some(node) = self.find_upgraded_leader().filter(|_| self.chance.happens(2_500)) {
             new.ready_wall = Some(self.wall(node) + self.chance.between(500_000, 900_000) / self.speed);
         }
     }
 
-    /// Sometimes changes an order. Each request is sent twice, like a retry.
+    /// Occasionally changes an order. Each request is sent twice to simulate a retry.
     pub fn maybe_change_order(&mut self) {
         let Some(node) = self.find_upgraded_leader().filter(|_| self.chance.happens(3_000)) else { return };
         let open: Vec<Order> = self.nodes[node].kitchen.orders().cloned().collect();

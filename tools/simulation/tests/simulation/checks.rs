@@ -1,4 +1,4 @@
-//! Safety checks. They rely on physical facts and on messages to devices, not on the kitchen's own state.
+//! Safety checks. They rely on physical events and on the messages sent to devices, not on the kitchen's own state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -13,7 +13,7 @@ use brigade_protocol::{Attempt, Cmd, Id, Leader, Leaf, Lease, Message, Op, TaskS
 use crate::proofs::Proofs;
 use crate::run::Simulation;
 
-/// Independent record of the messages that a device has received.
+/// The messages that a device has received, tracked independently of the device's own state.
 #[derive(Default)]
 struct Heard {
     epoch: Epoch,
@@ -23,10 +23,10 @@ struct Heard {
     asked: BTreeMap<Attempt, Vec<InstructionId>>,
 }
 
-/// Observations so far.
+/// Everything that the safety checks have observed so far.
 #[derive(Default)]
 pub struct Checks {
-    /// Digest of each entry's effects, from the first replica that applied it.
+    /// Digest of each entry's effects, as computed by the first replica to apply the entry.
     pub digests: Vec<u64>,
     /// Messages received by each device. The key is the device's index, because two devices may have the same ID.
     received: BTreeMap<usize, Heard>,
@@ -35,16 +35,16 @@ pub struct Checks {
     running: BTreeMap<String, (String, u32)>,
     proofs: Proofs,
     packed: BTreeMap<String, u32>,
-    /// Pizzas that must not be served, with the reason recorded by the devices.
+    /// Pizzas that must not be served, each with the reason that the devices recorded.
     pub spoiled: BTreeMap<String, String>,
-    /// True time from which each pizza may be unloaded.
+    /// Earliest time at which each pizza may be unloaded, on the simulation's clock rather than a device's.
     pub baked_at: BTreeMap<Id, Millis>,
     asked_to_remove: BTreeSet<String>,
     accepted: BTreeSet<String>,
     epoch: Epoch,
     /// Log index at which rules version `SAFE_FOOD` took effect. Earlier orders may have been handled under an older version.
     safe_since: Option<u64>,
-    /// Pizzas that have been discarded according to the log, so they won't be served.
+    /// Pizzas that the log records as discarded, and that therefore won't be served.
     discarded: BTreeSet<String>,
     /// Number of pizzas that were remade.
     pub remade: u32,
@@ -52,7 +52,8 @@ pub struct Checks {
     pub burnt: u32,
 }
 
-/// Returns a digest of an entry's effects. It includes `first`, the row that changes with every entry.
+/// Returns a digest of an entry's effects. The digest also includes `first`, the first row of the kitchen's state, which changes with every
+/// entry.
 pub fn digest(applied: &Applied, first: &Row) -> u64 {
     let mut hasher = DefaultHasher::new();
     for row in [first].into_iter().chain(&applied.rows).chain(&applied.archive) {
@@ -108,7 +109,8 @@ impl Checks {
         self.running.retain(|_, (at, _)| at != id.as_str());
     }
 
-    /// Invariant 5: a task may start only if it is listed in an unexpired lease from the highest epoch that the device has seen.
+    /// Invariant 5: a task may start only if it is listed in an unexpired lease. That lease must have the highest epoch that the device has
+    /// seen.
     pub fn may_start(&self, device: usize, shown: Millis, task: &TaskStart, orphan_ms: Millis) -> Result<(), String> {
         let Some(received) = self.received.get(&device) else { return Err("the device received nothing".to_owned()) };
         let grace_ms = if task.after.is_some() { orphan_ms } else { 0 };
@@ -128,14 +130,14 @@ impl Checks {
         }
     }
 
-    /// Records that two devices share this ID from now on. Until a person resolves the conflict, the kitchen can't distinguish the two. It
-    /// may wrongly conclude that an attempt has ended, or run two attempts at the same time. Some checks therefore skip both devices.
+    /// Records that two devices now share this ID. Until a person resolves the conflict, the kitchen can't tell them apart. It may wrongly
+    /// conclude that an attempt has ended, or run two attempts at the same time. Some checks therefore skip both devices.
     pub fn add_twin(&mut self, id: &DeviceId) {
         self.twins.insert(id.to_string());
     }
 
-    /// Checks the events of an entry: epochs increase, no order is accepted twice, and no attempt is declared over while it is still
-    /// running.
+    /// Checks the events emitted by a log entry. Epochs must increase, no order may be accepted twice, and no attempt may be recorded as
+    /// ended while it is still running.
     pub fn note_events(&mut self, events: &[Event]) -> Result<(), String> {
         for event in events {
             let runs = |(task, att): &(String, u32)| {
@@ -169,7 +171,8 @@ impl Checks {
         Ok(())
     }
 
-    /// Invariant 5: instructions from a replaced controller are refused. `outputs` is the device's complete reaction to one message.
+    /// Invariant 5: instructions from a deposed controller are refused. `outputs` contains everything that the device did in response to
+    /// one message.
     pub fn check_refusals(&self, device: usize, name: &DeviceId, outputs: &[Output]) -> Result<(), String> {
         let highest = self.received.get(&device).map_or(Epoch(0), |h| h.epoch);
         let refused: BTreeSet<InstructionId> = outputs.iter().filter_map(refusal_of).collect();
@@ -237,7 +240,7 @@ fn refusal_of(output: &Output) -> Option<InstructionId> {
 }
 
 impl Simulation {
-    /// Checks the physical events since the last call.
+    /// Checks the physical events that have occurred since the last call.
     pub fn check_record(&mut self) {
         for entry in self.world.record().take() {
             self.trace.note(|| {
@@ -301,7 +304,8 @@ impl Simulation {
                 return Err(format!("order {id} is ready, but {pizza} was packed {} times", times(&pizza)));
             }
         }
-        // Any other pizza packed for this order is surplus, even if it was rejected. A person must have been asked to remove it.
+        // The kitchen must have asked a person to remove every surplus pizza. A pizza is surplus if it was packed for this order but is not
+        // one of the order's final pizzas. This can happen, for example, if the pizza was rejected.
         let number = format!("{}.", archived.order.number);
         let due: BTreeSet<String> = match archived.order.status {
             OrderStatus::Ready | OrderStatus::Collected => {
@@ -319,8 +323,8 @@ impl Simulation {
     }
 }
 
-/// Returns the text of the incident that asks staff to remove a pizza. `note_events` recognises the incident by this text, and a test
-/// keeps the two in sync.
+/// Returns the text of the incident that asks staff to remove a pizza. `note_events` recognises this incident by the prefix of its text, so
+/// a test checks that the prefix has not changed.
 pub fn removal_question(pizza: brigade_kitchen::PizzaId) -> String {
     Question::RemoveFromCounter { pizza }.text()
 }

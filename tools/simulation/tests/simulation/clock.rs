@@ -8,7 +8,8 @@ use crate::run::Simulation;
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     pub offset_ms: Millis,
-    /// Clock rate in parts per million, where 1,000,000 is exact. Drift is at most 1%, as all time-based proofs assume.
+    /// Clock rate in parts per million, where 1,000,000 means no drift. All time-based safety proofs assume that the drift is at most 1%,
+    /// so the simulation stays within that limit.
     pub speed_ppm: u64,
 }
 

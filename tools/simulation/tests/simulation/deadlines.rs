@@ -8,7 +8,7 @@ use crate::run::Simulation;
 
 const DEADLINE_PAUSE_MS: Millis = 100;
 
-/// Maximum entries proposed for one deadline. The run fails if these entries don't clear the deadline.
+/// Maximum number of entries to propose for one deadline. The run fails if the deadline is still pending after that.
 const DEADLINE_REPEATS_MAX: u32 = 50;
 
 impl Simulation {

@@ -1,4 +1,5 @@
-//! Writes the logs of some runs to `tests/golden/releases` when a release introduces a new rules version. See docs/operate/replicas.md.
+//! Writes the logs of some runs to `tests/golden/releases`. This is done whenever a release introduces a new rules version. See
+//! docs/operate/replicas.md.
 
 use std::fs::File;
 use std::io::Write;

@@ -6,7 +6,8 @@ use crate::run::{LINE, Simulation};
 use crate::storm::Fault;
 
 impl Simulation {
-    /// Presses a device's emergency stop. The device stops, and its zone is held until a person confirms that it is safe to continue.
+    /// Presses a device's emergency stop. The device stops, and its zone is put on hold until a person confirms that it is safe to
+    /// continue.
     pub fn press_stop(&mut self, device: usize) {
         self.seen.count("emergency stops");
         self.devices[device].knobs.change(|f| f.estop = true);
@@ -22,8 +23,8 @@ impl Simulation {
 
     /// Plugs in a spare camera that has the same ID as a working camera.
     ///
-    /// Only cameras can share an ID here, because they hold no pizzas. Two robots would have to share one gripper, which is physically
-    /// impossible.
+    /// The simulation duplicates only camera IDs, because cameras hold no pizzas. Two simulated robots with the same ID would share one
+    /// gripper, which is physically impossible.
     pub fn plug_in_twin(&mut self) {
         let twin = LINE.len();
         if self.unplugged.is_some() || self.devices[twin].running.is_some() {
@@ -52,7 +53,7 @@ impl Simulation {
         self.repair_later(Fault::NoPower(left), 300, 5_000);
     }
 
-    /// Disconnects any other device with the same ID from the broker, because a broker allows only one connection per client ID.
+    /// Disconnects any other device that has the same ID as this one, because a broker allows only one connection per client ID.
     pub fn disconnect_twin(&mut self, device: usize) {
         let (id, broker) = (self.devices[device].id.clone(), self.devices[device].broker);
         let is_twin = |other: usize| other != device && self.devices[other].id == id;

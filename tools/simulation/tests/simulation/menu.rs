@@ -1,4 +1,5 @@
-//! Simulates a special dish with options and scarce ingredients. Its manager marks, counts and removes things at random.
+//! Simulates a special dish with options and scarce ingredients. At random times, a manager marks menu entries as sold out, counts the
+//! stock, or removes the recipe.
 
 use brigade_kitchen::dish::{Amounts, RecipeOption};
 use brigade_kitchen::item::{Choice, Part, Quantity};
@@ -70,7 +71,7 @@ impl Simulation {
         }
     }
 
-    /// Ends shortages once the faults are over, so that all orders can be made.
+    /// Restocks ingredients once the fault phase is over, so that all orders can be made.
     pub fn restock(&mut self, node: usize) {
         if self.nodes[node].kitchen.pizzas().any(|pizza| !pizza.uses.is_empty()) {
             let change = MenuChange::CountStock { ingredient: id("truffle"), level: 10_000, low: None };
@@ -78,7 +79,7 @@ impl Simulation {
         }
     }
 
-    /// Returns a device's hoppers. During the faults, each before-oven robot lacks olives for a quarter of the time.
+    /// Returns a device's hopper levels. During the fault phase, each before-oven robot is out of olives a quarter of the time.
     pub fn read_hoppers(&self, device: usize) -> Amounts {
         let has_hopper = self.fault_plan.every_ms > 0 && self.devices[device].facts.kind == DeviceKind::BeforeOven;
         let is_empty = !self.is_healed && (self.now / 120_000 + device as u64) % 4 == 3;

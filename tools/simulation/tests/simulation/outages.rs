@@ -1,5 +1,5 @@
-//! Measures how many pizzas are lost if the controllers can't communicate for a while. Bakes continue in the meantime. The kitchens run at
-//! real-time speed.
+//! Measures how many pizzas are lost if the controllers can't communicate for a while. Baking continues in the meantime. The kitchens run
+//! at real-time speed.
 //!
 //! `cargo test --package brigade-simulation --test simulation -- --ignored --nocapture outages` prints the table in
 //! docs/develop/reliability.md. `OUTAGE_MS` and `RULES` select a single row. `TRACE=1` prints the runs that lost a pizza.
@@ -15,11 +15,11 @@ const KITCHENS: u64 = 100;
 /// Pizza losses, summed over all simulated kitchens.
 #[derive(Default)]
 struct Cost {
-    /// Discarded and remade.
+    /// Number of pizzas that were discarded and remade.
     remade: u32,
-    /// Burnt in their ovens.
+    /// Number of pizzas that burnt in their ovens.
     burnt: usize,
-    /// Burnt and served.
+    /// Number of burnt pizzas that were served.
     served: usize,
 }
 

@@ -31,7 +31,7 @@ const STORM_MS: Millis = 16 * 60_000;
 /// Maximum time for all work to finish after the faults have been repaired.
 const CALM_MS: Millis = 40 * 60_000;
 
-/// Interval between simulated disk flushes. Each flush affects one random replica. A power cut rolls back to the last flush.
+/// Interval between simulated disk flushes. Each flush affects one random replica. A power cut rolls a replica back to its last flush.
 const SAVE_MS: Millis = 30_000;
 
 pub struct Simulation {
@@ -44,7 +44,7 @@ pub struct Simulation {
     pub nodes: Vec<Node>,
     pub devices: Vec<crate::device::SimDevice>,
     pub world: Arc<World>,
-    /// Places that were occupied when the sensors were last checked.
+    /// Grippers and oven slots that were occupied when the sensors were last checked.
     pub occupied: Vec<Place>,
     pub wills: BTreeMap<u64, (usize, u32, Rc<Packet>)>,
     pub orders: Vec<Placed>,
@@ -54,7 +54,7 @@ pub struct Simulation {
     pub speed: u64,
     pub fault_plan: FaultPlan,
     pub ambush: Option<Ambush>,
-    /// Device unplugged to resolve an ID conflict, if any. It is never powered up again.
+    /// The device, if any, that was unplugged to resolve an ID conflict. It is never powered up again.
     pub unplugged: Option<usize>,
     pub is_healed: bool,
     pub links: u64,
@@ -76,7 +76,7 @@ pub struct Outcome {
     pub virtual_ms: Millis,
 }
 
-/// Runs the simulation with the given seed. Records the trace if `is_shown`.
+/// Runs the simulation with the given seed. Records the trace if `is_shown` is true.
 pub fn run(seed: u64, is_shown: bool) -> Outcome {
     let mut sim = Simulation::new(seed, is_shown, None);
     sim.run_to_end();
@@ -111,8 +111,8 @@ fn clock(chance: &mut Chance) -> Clock {
 }
 
 impl Simulation {
-    /// Creates a kitchen whose properties are derived from the seed. If `calm` is given, the kitchen uses that rules version, runs at
-    /// real-time speed and has no faults.
+    /// Creates a kitchen whose properties are derived from the seed. If `calm` is `Some(rules)`, the kitchen uses that rules version, and
+    /// runs at real-time speed without faults.
     pub fn new(seed: u64, is_shown: bool, calm: Option<Rules>) -> Self {
         let mut chance = Chance::new(seed);
         let brokers = 1 + chance.below(3);
@@ -125,7 +125,7 @@ impl Simulation {
         let mut device = |&(id, kind, stage, lanes): &(&str, DeviceKind, Option<&str>, u8)| {
             crate::device::SimDevice::new(id, kind, stage, lanes, clock(&mut chance))
         };
-        // The last device is a spare camera with the same ID as another camera. It has no power at first.
+        // The last device is a spare camera with the same ID as another camera. It is initially switched off.
         let devices = LINE.iter().chain([&LINE[8]]).map(&mut device).collect();
         let backend = Backend::new(clock(&mut chance));
         let mut sim = Self {
@@ -203,7 +203,7 @@ impl Simulation {
         self.run_until(Millis::MAX);
     }
 
-    /// Runs until this virtual time, unless the run ends earlier.
+    /// Runs until virtual time `until`, or until the run ends, whichever comes first.
     pub fn run_until(&mut self, until: Millis) {
         while self.failure.is_none() && self.now < until {
             let Some((at, event)) = self.agenda.next() else { break };
@@ -247,7 +247,8 @@ impl Simulation {
             && self.nodes[node].applied == self.raft.log.len() as u64
     }
 
-    /// Returns the event's target node. For events that a restart invalidates, also returns the process generation.
+    /// Returns the event's target node. If a restart of that node would invalidate the event, also returns the generation number of the
+    /// node's process.
     fn node_of(event: &Event) -> Option<(usize, Option<u32>)> {
         match event {
             Event::ToNode { node, .. } | Event::NodeLinkDies { node, .. } | Event::BackendAnswers { node, .. } => {

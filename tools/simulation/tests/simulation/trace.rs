@@ -1,4 +1,4 @@
-//! The trace of a run, line by line. It is recorded only if requested.
+//! A line-by-line trace of a simulation run. The trace is recorded only if requested.
 
 use brigade_kitchen::Millis;
 
@@ -10,7 +10,7 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// Adds a line. The closure is called only if the trace is on.
+    /// Adds a line. The closure is called only if tracing is enabled.
     pub fn note(&mut self, line: impl FnOnce() -> String) {
         self.note_at(self.now, line);
     }

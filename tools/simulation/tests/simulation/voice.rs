@@ -10,7 +10,7 @@ use crate::agenda::Event;
 use crate::bus::{Packet, Sender};
 use crate::run::Simulation;
 
-/// How long instructions keep using the link of the device's last heartbeat, as in `leader::serve::link_of`.
+/// After a device sends a heartbeat, its instructions are routed through the same broker for this long. Mirrors `leader::serve::link_of`.
 const LINK_MS: Millis = 3_000;
 
 impl Simulation {

@@ -1,9 +1,9 @@
-//! Bootstraps a new kitchen's first admin token, without which the API would be unusable. The leader generates the token, writes it to a file with
-//! owner-only permissions, and then proposes its hash.
+//! Bootstraps a new kitchen's first admin token, without which the API would be unusable. The leader generates the token, writes it to a
+//! file with owner-only permissions, and then proposes its hash.
 //!
-//! The file is written before the hash is proposed, so that no valid token is ever lost. If the leader crashes before it proposes the hash, the token
-//! in the file is invalid, and the next leader generates another one. The kitchen accepts only one first token, no matter which node proposes it.
-//! Files with other tokens are deleted.
+//! The file is written before the hash is proposed, so that no valid token is ever lost. If the leader crashes before it proposes the hash,
+//! the token in the file is invalid, and the next leader generates another one. Several nodes may propose a first token, but the kitchen
+//! accepts only one. A node deletes its token file if the token in it was not accepted.
 
 use std::fs;
 use std::io;
@@ -26,18 +26,18 @@ pub const FILE: &str = "admin-token";
 /// Delay before retrying a failed proposal or file write.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Prefixes for the first token's ID and author name.
+/// Prefixes for the first token's `id` and `added_by` fields.
 const ID_PREFIX: &str = "first-";
 const AUTHOR_PREFIX: &str = "node-";
 
 /// Returns true if this is the kitchen's first token, even if an earlier release created it. Tokens added through the API never match,
-/// because their author name begins with `admin`.
+/// because their `added_by` field begins with `admin`.
 pub fn is_first_token(token: &Token) -> bool {
     let is_generated = token.new.id.as_str().starts_with(ID_PREFIX) && token.added_by.starts_with(AUTHOR_PREFIX);
     is_generated && token.new.role == Role::Admin && token.new.name == CONFIGURED_ADMIN
 }
 
-/// Ensures that the kitchen has an admin token. Runs until it has one or until `stop` is cancelled.
+/// Ensures that the kitchen has an admin token. Runs until the token exists or `stop` is cancelled.
 pub async fn ensure_admin_token(node: RaftNode, options: Options, stop: CancellationToken) {
     let Some(dir) = options.first_token_dir.filter(|_| options.mode == Mode::Tokens && options.admin.is_none()) else {
         return;
@@ -48,8 +48,8 @@ pub async fn ensure_admin_token(node: RaftNode, options: Options, stop: Cancella
     }
 }
 
-/// Logs the path of the token file if the file exists. Deletes the file if its token is invalid, either because of a crash or because the token has
-/// been revoked.
+/// Checks the token file, if there is one. If its token is valid, logs the file's path. Otherwise, deletes the file. A token is invalid if
+/// it has been revoked, or if the leader crashed before proposing it.
 fn check_token_file(node: &RaftNode, path: &Path) {
     let (Ok(text), shown) = (fs::read_to_string(path), path.display()) else { return };
     let hash = token::hash(text.trim());
@@ -62,11 +62,11 @@ fn check_token_file(node: &RaftNode, path: &Path) {
 
 async fn add_admin_token_if_missing(node: &RaftNode, dir: &Path) {
     let (mut status, mut applied) = (node.watch_status(), node.applied_watch());
-    // Each process generates only one token. If the outcome of a proposal is unknown, the proposal may still be applied, and the file must then
-    // contain that token.
+    // Generate at most one token per process. A proposal whose outcome is unknown may still be applied later, so the file must keep the
+    // token that was proposed.
     let mut generated = None;
     loop {
-        // After the read barrier, this replica knows all tokens that were added under earlier leaders.
+        // After the read barrier, this replica has applied all tokens that were added under earlier leaders.
         let leads = node.is_leading() && node.read_barrier().await.is_ok();
         if node.with_kitchen(|kitchen| kitchen.has_lasting_admin()) {
             return;

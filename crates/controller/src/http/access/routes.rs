@@ -9,12 +9,15 @@ use brigade_kitchen::Role;
 /// Callers that may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Who {
-    /// Everyone, even without a token. Only for routes that return no data about the kitchen, or check a signature.
+    /// Everyone, even without a token. Only for routes that either return no kitchen data or verify a signature themselves.
     Anyone,
     /// Callers with one of these roles. Admins are always included.
     Roles(&'static [Role]),
-    /// Requires a root token, so that a stolen admin token can't be used to keep access after it is revoked. This also applies to
-    /// membership changes, because a replica can write to the log and sees the tokens in forwarded requests.
+    /// Callers with a root token. Token creation and similar routes require one. Otherwise, an attacker could use a stolen admin token to
+    /// gain access that outlasts the token's revocation.
+    ///
+    /// Membership changes also require a root token. Otherwise, an attacker could add their own replica, which could write to the log and
+    /// read the tokens in forwarded requests.
     Root,
 }
 
@@ -51,8 +54,8 @@ const READ_KITCHEN: Who = Who::Roles(&[Role::Viewer, Role::Operator]);
 const OPERATE: Who = Who::Roles(&[Role::Operator]);
 /// Callers that may place orders: on-site staff and shops.
 const PLACE_ORDERS: Who = Who::Roles(&[Role::Operator, Role::Shop]);
-/// The main backend in poll mode. It uses the exchange to assign orders and, if `backend.accept_configuration` is true,
-/// to change recipes and settings.
+/// The main backend in poll mode. It assigns orders through the exchange endpoint. If `backend.accept_configuration` is true, it can also
+/// change recipes and settings.
 const EXCHANGE: Who = Who::Roles(&[Role::Backend]);
 /// Only admins.
 const ADMIN_ONLY: Who = Who::Roles(&[]);
@@ -65,7 +68,7 @@ pub const OPEN: [Rule; 4] = [
     ("GET", "/livez", Who::Anyone),
     ("GET", "/readyz", Who::Anyone),
     ("GET", "/openapi.json", Who::Anyone),
-    // The handler checks the key of the guest's link.
+    // The handler checks the key in the guest link.
     ("GET", "/guest/{id}", Who::Anyone),
 ];
 
@@ -191,7 +194,7 @@ mod tests {
     #[test]
     fn viewer_role_is_read_only_subset_of_operator() {
         for (method, path, who) in RULES {
-            // A quote is a POST request because it needs a body, but it places no order.
+            // Requesting a quote is read-only. It uses POST only because it needs a body.
             let reads = method == "GET" || path == "/v1/quotes";
             assert!(reads || !who.has(Role::Viewer), "{method} {path}");
             assert!(

@@ -1,6 +1,8 @@
-//! Records when each token was last used, to the hour. This happens in the background, with at most one log entry per token per hour.
+//! Records when each token was last used, rounded down to the hour. This happens in the background, with at most one log entry per token
+//! per hour.
 //!
-//! The leader proposes the entry. A follower can't prove to the leader that a token was used, so it sends the leader a small request with that token.
+//! Only the leader proposes these entries, and it needs proof that the token was used. To provide this proof, a follower sends the leader a
+//! small request that is authenticated with the same token.
 
 use std::collections::BTreeMap;
 
@@ -14,8 +16,8 @@ use brigade_net::clock::wall_ms;
 use super::super::Api;
 use super::Caller;
 
-/// Tracks the last-used hour that this replica has recorded for each token, including updates in flight. Revoked tokens are removed, so the map
-/// stays small.
+/// The hour in which each token was last used, as recorded by this replica. Includes updates that are still in flight. Revoked tokens are
+/// removed, so the map stays small.
 #[derive(Default)]
 pub struct RecordedUses(Mutex<BTreeMap<TokenId, u64>>);
 
@@ -58,7 +60,7 @@ impl Api {
 
     async fn record_use(&self, token: &TokenId, hour: u64, authorization: Option<HeaderValue>) -> bool {
         if self.node().is_leading() {
-            // The caller did not request this entry, so it gets no audit record.
+            // This log entry is internal bookkeeping that the caller did not request, so it is not audited.
             let recorded = self.node().propose(Command::NoteTokenUse { token: token.clone(), hour }, None).await;
             return recorded.is_ok_and(|recorded| !matches!(recorded.reply, Reply::Refused(_)));
         }

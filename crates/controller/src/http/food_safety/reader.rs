@@ -28,11 +28,11 @@ impl Reader {
         Self(api.node().clone())
     }
 
-    /// Returns the range of records that were written at or after `from` and before `to`. The range starts after the record number `cursor`. Only the
-    /// first `records` records are searched.
+    /// Returns the range of records that were written in the time interval `[from, to)`. Only records numbered from `cursor + 1` to
+    /// `records` are considered.
     ///
-    /// Records are sorted by log index, and binary search finds the ends of the range. The range therefore has no gaps, even if the replicas' clocks
-    /// differ slightly.
+    /// Records are sorted by log index, and both ends of the range are found by binary search. The range therefore has no gaps, even if
+    /// clock skew between replicas has left some timestamps slightly out of order.
     pub async fn range(
         &self,
         from: Option<u64>,
@@ -57,7 +57,7 @@ impl Reader {
         Ok(records.into_iter().filter(|record| record.number <= range.last).collect())
     }
 
-    /// Returns how many of the first `records` records were written before the wall-clock time `wall`.
+    /// Counts the records written before the wall-clock time `wall`, considering only record numbers up to `records`.
     fn before(&self, wall: u64, records: u64) -> io::Result<u64> {
         let (mut low, mut high) = (0, records);
         while low < high {

@@ -11,7 +11,7 @@ use brigade_replica::{EventsError, Observed, RaftNode};
 
 use super::LOGS_EVERY;
 
-/// Schedule for sending log lines.
+/// Tracks when the next batch of log lines should be sent to the backend.
 #[derive(Default)]
 pub struct Logs {
     sent_at: Option<Instant>,
@@ -28,8 +28,8 @@ impl Logs {
     }
 }
 
-/// Returns the next unacknowledged lines. Skips lines already evicted from the event ring buffer, which covers several
-/// hours.
+/// Returns the next unacknowledged lines. Lines that have already been evicted from the event ring buffer are skipped. The buffer holds
+/// several hours of events.
 pub async fn lines(node: &RaftNode) -> Vec<LogLine> {
     let (after, node) = (node.with_kitchen(|k| k.meta().backend.logged), node.clone());
     let read = move || match node.events_after(after, EXCHANGE_ITEMS_MAX) {
@@ -40,7 +40,7 @@ pub async fn lines(node: &RaftNode) -> Vec<LogLine> {
     let mut lines = Vec::new();
     for entry in observed.unwrap_or_default() {
         let more = lines_of(&entry);
-        // All lines of an entry are sent together, because the cursor is a log index.
+        // Never split an entry's lines across batches, because the cursor is a log index and can't point into the middle of an entry.
         if !lines.is_empty() && lines.len() + more.len() > EXCHANGE_ITEMS_MAX {
             break;
         }
@@ -54,8 +54,7 @@ pub fn lines_of(entry: &Observed) -> Vec<LogLine> {
     entry.events.iter().map(|event| line(entry, event)).collect()
 }
 
-/// Converts an event to a log line, which contains the event's name, its order and device, and the other fields as
-/// `name value`.
+/// Converts an event to a log line with the event's name, order and device. The remaining fields are formatted as `name value` pairs.
 fn line(entry: &Observed, event: &Event) -> LogLine {
     let mut line = LogLine { index: entry.index, wall: entry.wall, ..LogLine::default() };
     let Ok(Value::Object(fields)) = serde_json::to_value(event) else { return line };

@@ -1,5 +1,5 @@
-//! Converts spans into the JSON format of OTLP 1 (`ExportTraceServiceRequest` of opentelemetry-proto): IDs in
-//! hexadecimal, 64-bit numbers as text.
+//! Converts spans to the OTLP 1 JSON format (`ExportTraceServiceRequest` in opentelemetry-proto). IDs are encoded in hexadecimal, and
+//! 64-bit numbers as strings.
 
 use serde_json::{Value, json};
 

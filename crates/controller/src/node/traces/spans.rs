@@ -1,8 +1,8 @@
-//! Converts an order's record into spans for the order, its pizzas, each attempt, and the device's own work within the
-//! attempt. Contains only pure functions.
+//! Converts an order's record into spans. There are spans for the order, for each pizza, for each attempt, and for the device's own work
+//! within each attempt. This module contains only pure functions.
 //!
-//! IDs are derived from names by hashing. If two replicas build the same trace after a failover, the IDs are therefore
-//! the same. The trace ID can be computed from the order ID.
+//! IDs are derived by hashing names, so two replicas that build the same trace after a failover produce the same IDs. The trace ID can be
+//! computed from the order ID.
 
 use brigade_kitchen::pizza::{Judgement, PastAttempt};
 use brigade_kitchen::{ArchivedOrder, Millis};
@@ -38,7 +38,7 @@ pub struct Span {
     pub events: Vec<(u64, String)>,
 }
 
-/// Returns the first `bytes` bytes of a hash as hexadecimal digits. Trace IDs have 16 bytes, and span IDs have 8.
+/// Returns a hash truncated to `bytes` bytes, in hexadecimal. Trace IDs are 16 bytes long, and span IDs are 8.
 fn digest(parts: &[&str], bytes: usize) -> String {
     let mut digits = secret::digest(&parts.join("\u{1f}"));
     digits.truncate(2 * bytes);
@@ -139,8 +139,8 @@ impl Trace {
         std::iter::once(span).chain(attempts).collect()
     }
 
-    /// Returns a span covering an attempt, from planning to its recorded end. If the device reported a start time, also
-    /// returns a child span that begins then.
+    /// Returns a span for an attempt. The span starts when the attempt was planned, and ends when its result was recorded. If the device
+    /// reported a start time, also returns a child span that begins at that time.
     fn attempt(&self, parent: &str, pizza: &str, tried: &PastAttempt) -> Vec<Span> {
         let (job, number) = (tried.job.as_str(), tried.number.to_string());
         let good = tried.outcome.starts_with("SUCCEEDED");

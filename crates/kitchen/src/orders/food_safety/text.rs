@@ -73,8 +73,8 @@ pub fn hash_of(line: &str) -> Option<&str> {
     line.rsplit_once(',').map(|(_, hash)| hash)
 }
 
-/// Formats a time in milliseconds since 1970, for example as `2026-07-28T12:34:56.789Z`. The `web` crate has its own copy for API
-/// responses, so that the two formats can change independently.
+/// Formats a timestamp (milliseconds since 1970) in the form `2026-07-28T12:34:56.789Z`. The `web` crate has its own copy of this function
+/// for API responses, so that the two formats can change independently.
 pub fn rfc3339(wall_ms: u64) -> String {
     let (days, ms) = (wall_ms / 86_400_000, wall_ms % 86_400_000);
     let (year, month, day) = date(days);

@@ -1,4 +1,4 @@
-//! Estimates the times of a recipe on one device.
+//! Estimates how long the steps of a recipe take on a given device.
 
 use brigade_planner::{Bake, Exit, Ms, Prep, Time};
 
@@ -9,13 +9,13 @@ use crate::schedule::plan::VERDICT_MS;
 use crate::work::burning::compute_report_grace_ms;
 use crate::{Action, Device, Gate, Kitchen, Millis, Recipe};
 
-/// A device, with the statistics of its main action and of its transfers.
+/// A device, with timing statistics for its main action and its transfers.
 pub(super) struct Station<'k> {
     pub device: &'k Device,
     own: Option<&'k Learned>,
     work: Variation,
     transfer: Variation,
-    /// Transfer time that the device declares. 0 once its pace has been learned.
+    /// Transfer time declared by the device, or 0 once the kitchen has learned the device's actual speed.
     declared_ms: Millis,
 }
 
@@ -47,7 +47,8 @@ impl<'k> Station<'k> {
         Prep { time: self.estimate_work(recipe, recipe.prep_ms), load_ms: self.estimate_transfer(recipe).mean }
     }
 
-    /// `load_ms` is the slowest load. A belt may already move the pizza during that time.
+    /// Estimates the timing of a bake. `load_ms` is the time that the slowest robot takes to load the oven. This time matters for conveyor
+    /// ovens, because the belt may start moving the pizza before loading has finished.
     pub fn estimate_bake(&self, recipe: &Recipe, load_ms: Ms) -> Bake {
         let belt = self.device.facts.conveyor;
         let recipe = adapt_recipe(recipe, belt);
